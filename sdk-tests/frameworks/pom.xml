@@ -106,7 +106,7 @@
 
   <profiles>
     <profile>
-      <!-- mvn -Pframeworks -pl :kafka-txn-quarkus,:kafka-txn-micronaut -am test -Dtest=PaymentsTest -Dsurefire.failIfNoSpecifiedTests=false -->
+      <!-- mvn -Pframeworks -pl :kafka-txn-quarkus,:kafka-txn-micronaut -am test -Dtest='*PaymentsTest' -Dsurefire.failIfNoSpecifiedTests=false -->
       <id>frameworks</id>
       <modules>
         <module>quarkus</module>

@@ -24,9 +24,9 @@ class ReadmeTest {
 
     /** The classes whose code the guides quote. */
     private static final Pattern CODE =
-            Pattern.compile("(ReadmeCode|MigrationCode|InDoubtCommitTest|PaymentsTest|Transfers"
+            Pattern.compile("(ReadmeCode|MigrationCode|InDoubtCommitTest|Transfers"
                     + "|ConsumeTransformProduce|Bank|LocalKafka|OrderController|PaymentsApplication|SerdesContract|DatabaseTest"
-                    + "|Payments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
+                    + "|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
 
     private static final StringBuilder COMPILED = new StringBuilder();
 

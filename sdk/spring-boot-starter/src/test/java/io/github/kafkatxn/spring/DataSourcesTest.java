@@ -34,7 +34,7 @@ class DataSourcesTest {
     private static final ReferenceCluster KAFKA = ReferenceCluster.start();
 
     @AutoClose
-    private final Shop shop = new Shop(Map.of("bootstrap.servers", KAFKA.bootstrapServers()));
+    private final ShopFixture shop = new ShopFixture(Map.of("bootstrap.servers", KAFKA.bootstrapServers()));
 
     private final DataSource first = newDatabase();
     private final DataSource second = newDatabase();

@@ -32,10 +32,10 @@ import org.springframework.boot.health.contributor.Status;
 @Execution(ExecutionMode.CONCURRENT) // Each test has its own topics and group, and mostly waits.
 abstract class LifecycleContract {
     @AutoClose
-    private final Shop shop;
+    private final ShopFixture shop;
 
     LifecycleContract(Map<String, Object> connection) {
-        shop = new Shop(connection);
+        shop = new ShopFixture(connection);
     }
 
     @Test

@@ -42,7 +42,7 @@ class OutboxTest {
             .build());
 
     @AutoClose
-    private final Shop shop = new Shop(Map.of("bootstrap.servers", KAFKA.bootstrapServers()));
+    private final ShopFixture shop = new ShopFixture(Map.of("bootstrap.servers", KAFKA.bootstrapServers()));
 
     private final ApplicationContextRunner withoutName = shop.application(shop.pay)
             .withConfiguration(AutoConfigurations.of(

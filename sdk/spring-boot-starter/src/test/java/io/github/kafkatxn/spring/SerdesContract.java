@@ -25,10 +25,10 @@ abstract class SerdesContract {
     record Invoice(long cents) {}
 
     @AutoClose
-    private final Shop shop;
+    private final ShopFixture shop;
 
     SerdesContract(Map<String, Object> connection) {
-        shop = new Shop(connection);
+        shop = new ShopFixture(connection);
     }
 
     @Test

@@ -27,7 +27,7 @@ class ServiceConnectionTest {
                 .withUserConfiguration(Containers.class)
                 .run(context -> {
                     String servers = context.getBean(KafkaContainer.class).getBootstrapServers();
-                    try (Shop shop = new Shop(Map.of("bootstrap.servers", servers))) {
+                    try (ShopFixture shop = new ShopFixture(Map.of("bootstrap.servers", servers))) {
                         shop.create(ORDERS, PAYMENTS);
                         shop.produce(ORDERS, "1");
                         shop.awaitValues(PAYMENTS, "paid 1");

@@ -17,13 +17,13 @@ import org.eclipse.microprofile.health.Readiness;
 /** The code of the guide "Quarkus and Micronaut". */
 @Singleton
 @Readiness
-class Payments implements HealthCheck {
+class QuarkusPayments implements HealthCheck {
     static final Topic<String, String> ORDERS = Topic.of("orders", Serdes::String, Serdes::String);
     static final Topic<String, String> PAYMENTS = Topic.of("payments", Serdes::String, Serdes::String);
 
     private final ExactlyOnceProcessor processor;
 
-    Payments(@ConfigProperty(name = "kafka.bootstrap.servers") String servers) {
+    QuarkusPayments(@ConfigProperty(name = "kafka.bootstrap.servers") String servers) {
         processor = ExactlyOnceProcessor.builder(servers, "payments")
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), "paid " + order.value()))
                 .deadLetterTopic("orders-dead")

@@ -3,9 +3,9 @@ package io.github.kafkatxn.payments;
 import io.github.kafkatxn.apache.ApacheKafka;
 
 /** Runs the application on one broker of Apache Kafka. */
-class OnApacheKafkaTest extends PaymentsContract {
+class PaymentsOnApacheKafkaTest extends PaymentsContract {
 
-    OnApacheKafkaTest() throws Exception {
+    PaymentsOnApacheKafkaTest() throws Exception {
         super("--spring.kafka.bootstrap-servers=" + brokerWithTopics());
     }
 

@@ -1,4 +1,4 @@
 package io.github.kafkatxn.payments;
 
 /** Without {@code spring.kafka.bootstrap-servers}, the application starts the reference cluster. */
-class OnLocalKafkaTest extends PaymentsContract {}
+class PaymentsOnLocalKafkaTest extends PaymentsContract {}

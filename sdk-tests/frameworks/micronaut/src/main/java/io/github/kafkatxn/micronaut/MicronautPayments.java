@@ -18,13 +18,13 @@ import org.reactivestreams.Publisher;
 
 /** The code of the guide "Quarkus and Micronaut". */
 @Singleton
-class Payments implements HealthIndicator {
+class MicronautPayments implements HealthIndicator {
     static final Topic<String, String> ORDERS = Topic.of("orders", Serdes::String, Serdes::String);
     static final Topic<String, String> PAYMENTS = Topic.of("payments", Serdes::String, Serdes::String);
 
     private final ExactlyOnceProcessor processor;
 
-    Payments(@Property(name = "kafka.bootstrap.servers") String servers) {
+    MicronautPayments(@Property(name = "kafka.bootstrap.servers") String servers) {
         processor = ExactlyOnceProcessor.builder(servers, "payments")
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), "paid " + order.value()))
                 .deadLetterTopic("orders-dead")

@@ -15,8 +15,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 @QuarkusTest
-@QuarkusTestResource(PaymentsTest.Cluster.class)
-class PaymentsTest {
+@QuarkusTestResource(QuarkusPaymentsTest.Cluster.class)
+class QuarkusPaymentsTest {
     private static ReferenceCluster kafka;
 
     @Inject

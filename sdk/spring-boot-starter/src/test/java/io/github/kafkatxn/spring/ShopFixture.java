@@ -24,7 +24,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 /** The topics, the group and the clients of one test, on a cluster that it shares with other tests. */
-final class Shop implements AutoCloseable {
+final class ShopFixture implements AutoCloseable {
     private static final AtomicInteger COUNT = new AtomicInteger();
 
     final String name = "shop" + COUNT.incrementAndGet();
@@ -39,7 +39,7 @@ final class Shop implements AutoCloseable {
     private final KafkaConsumer<String, String> consumer;
 
     /** @param connection the properties of a client that may do everything */
-    Shop(Map<String, Object> connection) {
+    ShopFixture(Map<String, Object> connection) {
         this.connection = connection;
         Map<String, Object> config = new HashMap<>(connection);
         config.putAll(Map.of("isolation.level", "read_committed", "fetch.max.wait.ms", 20, "retry.backoff.ms", 10));

@@ -13,19 +13,19 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
-class PaymentsTest {
+class MicronautPaymentsTest {
 
     @Test
     @WithKafka
     void anOrderIsPaidAndTheContextStopsTheProcessor(ReferenceCluster kafka) {
         kafka.createTopics("orders", "payments", "orders-dead");
-        Payments payments;
+        MicronautPayments payments;
         try (var context = ApplicationContext.run(Map.of("kafka.bootstrap.servers", kafka.bootstrapServers()))) {
             kafka.produce("orders", "42", "100 EUR");
 
             await().atMost(Duration.ofSeconds(60))
                     .until(() -> !kafka.records("payments").isEmpty());
-            payments = context.getBean(Payments.class);
+            payments = context.getBean(MicronautPayments.class);
             assertThat(Mono.from(payments.getResult()).block().getStatus()).isEqualTo(HealthStatus.UP);
         }
 
