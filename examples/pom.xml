@@ -13,7 +13,7 @@
   <description>Small applications worth copying</description>
 
   <properties>
-    <!-- One JVM for each class with jobs. Each job starts several processes of its own. -->
+    <!-- One JVM for each test class that runs jobs. Each job starts several processes of its own. -->
     <surefire.forks>3</surefire.forks>
   </properties>
 

@@ -123,7 +123,7 @@ final class FaultRun implements Runnable {
         try (var consumer = new KafkaConsumer<>(
                 consumerProperties("reader of " + id()), new StringDeserializer(), new StringDeserializer())) {
             consumer.assign(List.of(output));
-            // Not the last stable offset, because the last marker can still be on its way.
+            // The last stable offset can be too low, because the coordinator may not have written the last marker yet.
             long end = cluster.state().endOffset(output);
             while (consumer.position(output) < end) {
                 consumer.poll(Duration.ofMillis(100)).forEach(order -> written.add(order.value()));

@@ -59,7 +59,7 @@ final class BufferedRecord {
     /** Start of the last attempt, in {@link System#nanoTime()}. */
     volatile long startedAt;
 
-    /** An interrupt that did not come from the lane has ended an attempt. The first one does not count. */
+    /** Whether an interrupt from outside the lane has ended an attempt. The first such attempt is not a failure. */
     boolean wasInterrupted;
 
     int failedAttempts;
@@ -78,7 +78,7 @@ final class BufferedRecord {
         this.input = input;
     }
 
-    /** Adds the outputs to the memory that the lane uses. */
+    /** Adds the outputs to the memory that the lane uses, unless they are smaller than {@link #SMALL_OUTPUTS}. */
     void countOutputs(int bytes) {
         int counted = bytes < SMALL_OUTPUTS ? 0 : bytes;
         if (counted != outputBytes) {

@@ -124,7 +124,8 @@ final class CommitLoop {
         boolean separately = commits.usesSmallTransactions();
         List<BufferedRecord> records = commits.take(batch);
         while (!records.isEmpty()) {
-            // The commit of the previous transaction can allow more records than the lane can send one by one in time.
+            // The commit of the previous transaction can raise the size limit of this one. Sending that many records
+            // one by one could exceed the transaction timeout.
             separately &= commits.usesSmallTransactions();
             for (BufferedRecord record : records) {
                 for (ProducerRecord<byte[], byte[]> output : record.outputs) {

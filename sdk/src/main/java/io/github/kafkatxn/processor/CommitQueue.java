@@ -42,7 +42,7 @@ final class CommitQueue {
      */
     private static final long MARKER_COMMIT_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** The least commit interval while a transaction is large and more records wait. Fewer commits catch up sooner. */
+    /** The minimum commit interval during a backlog. With fewer commits, the lane catches up sooner. */
     private static final long BACKLOG_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private static final int MAX_RECORDS = 50_000;
@@ -56,7 +56,10 @@ final class CommitQueue {
     /** For records and outputs: a tenth of the heap each, but not more than {@link #MAX_BYTES}. */
     private final long maxBytes;
 
-    /** Limits the memory of small outputs. A transaction takes half of it, so that the lane can fetch meanwhile. */
+    /**
+     * Limits the uncommitted records, and thus the memory of small outputs. A transaction takes at most half of them,
+     * so that the lane can fetch meanwhile.
+     */
     private final int maxRecords;
 
     /** For records of slow partitions: a quarter of the heap. */

@@ -61,7 +61,8 @@ final class FailureBackoff {
     }
 
     /**
-     * An error that the classifier does not know, such as UNKNOWN_SERVER_ERROR, often passes: a new client may work.
+     * An error that the classifier does not know, such as UNKNOWN_SERVER_ERROR, is often temporary. A new client may
+     * work.
      */
     private static boolean isPermanent(TxnError error) {
         return error.action() == Action.STOP
@@ -142,7 +143,7 @@ final class FailureBackoff {
         return other;
     }
 
-    /** The cluster works again, so the next failure is a new one. */
+    /** Resets the backoff, because the cluster works again. */
     synchronized void succeeded() {
         failures = 0;
         logged = "";

@@ -198,7 +198,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * its own.
      *
      * <p>An executor interrupts its threads when it shuts down. So if a transform returns with the interrupt flag set,
-     * the processor discards the outputs and calls it once more.
+     * the processor discards the outputs and calls the transform again. It does this only once for each record.
      *
      * @param executor must be able to run {@code lanes * parallelism} tasks at the same time, until the processor
      *     stops; the application shuts it down afterwards

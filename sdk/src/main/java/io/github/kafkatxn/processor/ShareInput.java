@@ -404,7 +404,7 @@ final class ShareInput implements Input {
         takeBack(batch, record -> isLost(record, error));
     }
 
-    /** Takes the records back from a transaction that has ended, and releases some of them. */
+    /** Takes the records back from a transaction that has ended, and releases those that match the predicate. */
     private void takeBack(TransactionContents batch, Predicate<BufferedRecord> released) throws InterruptedException {
         ShareAcknowledgements acknowledgements = inTransaction.remove(batch);
         try {

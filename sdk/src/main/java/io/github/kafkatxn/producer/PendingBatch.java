@@ -32,7 +32,7 @@ final class PendingBatch {
     private int turns;
     private boolean sending;
 
-    /** The listeners of the producer that commits this batch now. */
+    /** The listeners of the producer that is committing this batch; null while no commit is running. */
     private @Nullable ListenerNotifier committing;
 
     private @Nullable BatchResult result;
@@ -94,7 +94,7 @@ final class PendingBatch {
     private String progress() {
         return committing != null
                 ? "a producer waited for the transaction coordinator"
-                : "a producer sent the records. Check that the topics " + topics() + " exist and are available";
+                : "a producer was sending the records. Check that the topics " + topics() + " exist and are available";
     }
 
     /** A producer begins an attempt. */

@@ -28,7 +28,7 @@ final class PooledProducer extends Thread {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionPool.class);
     private static final Duration CLOSE_AFTER_FAILURE = Duration.ofSeconds(1);
 
-    /** A slow cluster can need several calls of init() with the same client. A new client would start again. */
+    /** On a slow cluster, init() can need several calls. A new client would lose the progress of the earlier ones. */
     private static final int INITS_PER_CLIENT = 8;
 
     private final BatchQueue queue;

@@ -15,7 +15,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * The properties of Kafka's producer: completed with defaults that suit transactions, and checked against each other.
  */
 final class ProducerProperties {
-    /** A request has room for 32,767 bytes, and a character needs up to 3. */
+    /** A string in Kafka's protocol has at most 32,767 bytes, and a character needs up to 3 bytes. */
     private static final int MAX_ID_LENGTH = 10_000;
 
     private ProducerProperties() {}

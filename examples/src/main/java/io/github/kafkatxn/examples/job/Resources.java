@@ -43,7 +43,7 @@ record Resources(String run) {
     private static final String LOCK = "share.record.lock.duration.ms";
     private static final String MIN_LOCK = "group.share.min.record.lock.duration.ms";
 
-    /** Others soon get the records of a failed member, but a member on a busy machine can still renew its locks. */
+    /** Short enough to redeliver the records of a failed member soon, and long enough to renew on a busy machine. */
     private static final int LOCK_MILLIS = 10_000;
 
     Topic<String, String> rows() {

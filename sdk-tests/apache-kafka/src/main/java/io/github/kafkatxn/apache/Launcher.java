@@ -123,7 +123,7 @@ final class Launcher {
                 "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS"));
         if (settings.quickStart() || !address.isBroker()) {
             command.add("-XX:TieredStopAtLevel=1");
-            // The classes of a Kafka release need no verification, which takes a tenth of the start.
+            // Bytecode verification takes a tenth of the start time, and a Kafka release does not need it.
             command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
         }
         command.addAll(settings.jvmOptions());

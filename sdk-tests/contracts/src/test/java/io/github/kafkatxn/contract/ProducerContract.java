@@ -58,7 +58,7 @@ abstract class ProducerContract extends KafkaContract {
         return topic(prefix, 1);
     }
 
-    /** {@return settings with a new transactional id, and timeouts that do not pass on a slow machine} */
+    /** {@return settings with a new transactional id, and timeouts that do not expire on a slow machine} */
     ProducerSettings.Builder settings() {
         return ProducerSettings.builder()
                 .properties(target().clientConfig())

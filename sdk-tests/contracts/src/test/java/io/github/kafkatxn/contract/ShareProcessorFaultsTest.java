@@ -123,7 +123,7 @@ class ShareProcessorFaultsTest extends ShareFaults {
     @Test
     void noRecordsOfOtherBrokersAreAcquiredDuringASlowBatch() {
         Topics topics = replicatedShareTopics(3);
-        // Shorter than the batches of two brokers.
+        // The lock is shorter than the time to process the batches of two brokers.
         configureGroup(topics, Duration.ofSeconds(5));
         for (int partition = 0; partition < 3; partition++) {
             cluster().moveLeader(topics.partition(partition), partition);

@@ -35,7 +35,7 @@ final class ClientProperties {
             ProducerConfig.ACKS_CONFIG,
             ProducerConfig.RETRIES_CONFIG);
 
-    /** The library derives these from the transaction timeout. The usual values for a template would exceed it. */
+    /** The library derives these from the transaction timeout. Values meant for a KafkaTemplate can exceed it. */
     private static final Set<String> PRODUCER_TIMEOUTS = Set.of(
             ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG,
             ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG,

@@ -17,7 +17,7 @@ final class GroupIds {
 
     private final @Nullable String applicationName;
     private final @Nullable String applicationClass;
-    private final @Nullable Object ofListeners;
+    private final @Nullable Object listenerGroupId;
 
     GroupIds(ApplicationContext context, ClientProperties clients) {
         String name = context.getEnvironment().getProperty("spring.application.name");
@@ -26,7 +26,7 @@ final class GroupIds {
         this.applicationName = StringUtils.hasText(name) ? name : null;
         this.applicationClass =
                 type == null ? null : ClassUtils.getUserClass(type).getName();
-        this.ofListeners = clients.listenerGroupId();
+        this.listenerGroupId = clients.listenerGroupId();
     }
 
     /** Does not guess between two group ids, because the wrong group would process all records a second time. */
@@ -36,14 +36,16 @@ final class GroupIds {
             throw new IllegalArgumentException("group-id is required, because spring.application.name is not set");
         }
         String id = application + "." + beanName;
-        if (ofListeners != null && !ofListeners.equals(id)) {
+        if (listenerGroupId != null && !listenerGroupId.equals(id)) {
             throw new IllegalArgumentException(
-                    "group-id is required, because spring.kafka.consumer.group-id is set." + " Set it to " + ofListeners
+                    "group-id is required, because spring.kafka.consumer.group-id is set. Set the group-id of the"
+ + " processor to " + listenerGroupId
                             + " if the processor replaces a listener of that group, otherwise to " + id);
         }
         if (applicationName == null) {
             LOG.warn(
-                    "{}: the processor uses the group {}. If you rename that class or set spring.application.name,"
+                    "{}: the processor uses the group {}, which is named after the application class."
+ + " If you rename that class or set spring.application.name,"
                             + " a new group processes all records again. To prevent this, set"
                             + " kafka-txn.processors.{}.group-id={}",
                     beanName,

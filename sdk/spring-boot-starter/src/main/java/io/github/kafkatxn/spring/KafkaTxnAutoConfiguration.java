@@ -31,7 +31,8 @@ import org.springframework.core.env.Environment;
 
 /** Creates the beans {@link Processors} and {@link TransactionPool}; with Actuator also health and an endpoint. */
 @AutoConfiguration(after = KafkaAutoConfiguration.class)
-// An earlier position would also move KafkaAutoConfiguration, whose transaction manager then suppresses that of JPA.
+// Runs last. Otherwise KafkaAutoConfiguration would also run earlier, and its transaction manager would prevent Spring
+// Boot from creating the one for JPA.
 @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 @EnableConfigurationProperties({KafkaTxnProperties.class, LifecycleProperties.class})
 public final class KafkaTxnAutoConfiguration {

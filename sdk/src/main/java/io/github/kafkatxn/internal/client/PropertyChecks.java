@@ -20,7 +20,7 @@ public final class PropertyChecks {
     private static final Logger LOG = LoggerFactory.getLogger(PropertyChecks.class);
     private static final int MAX_PORT = 65_535;
 
-    /** Processors and pools create many clients with the same properties. */
+    /** Prevents repeated warnings, because processors and pools create many clients with the same properties. */
     private static final Set<String> CHECKED_NAMES = ConcurrentHashMap.newKeySet();
 
     private PropertyChecks() {}

@@ -37,15 +37,15 @@ public final class ManagedDataSources {
     }
 
     /**
-     * Throws a {@link ConfigException} if a framework runs, but does not manage this data source. The library cannot
-     * tell whether such a data source wraps the one that the repositories use.
+     * Throws a {@link ConfigException} if a framework is registered, but does not manage this data source. The library
+     * cannot tell whether such a data source wraps the one that the repositories use.
      */
     public static void rejectUnmanaged(DataSource dataSource) {
         if (!FRAMEWORKS.isEmpty() && find(dataSource).isEmpty()) {
             throw new ConfigException("No transaction manager of Spring manages the DataSource of the JdbcTransform ("
                     + dataSource.getClass().getName() + "), so repositories could apply a record twice. Pass the bean"
-                    + " Database instead of a wrapper. For a second database, declare a JdbcTransactionManager or"
-                    + " JpaTransactionManager bean for its DataSource");
+                    + " Database to JdbcTransform.of instead of a wrapper. For a second database, declare a"
+                    + " JdbcTransactionManager or JpaTransactionManager bean for its DataSource");
         }
     }
 }
