@@ -194,6 +194,28 @@ abstract class DatabaseContract {
     }
 
     @Test
+    void aCommitThatBypassesTheConnectionAppliesNoRecordTwice() throws Exception {
+        shop.order("bad", "a");
+        JdbcTransform.Handler<String, String> committing = (connection, order, outputs) -> {
+            try {
+                shop.pay(connection, order, outputs);
+            } finally {
+                shop.execute(connection, "COMMIT");
+            }
+        };
+
+        Shop.stopMessage(shop.start(committing));
+        String afterRestart = Shop.stopMessage(shop.start(committing));
+
+        assertThat(shop.applied()).containsExactly("bad");
+        assertThat(afterRestart).contains(shop.firstPartition.toString());
+        shop.execute("DELETE FROM #applied");
+        shop.execute(afterRestart.substring(afterRestart.indexOf("UPDATE")));
+        shop.start(shop::pay);
+        shop.assertPaid("a");
+    }
+
+    @Test
     void missingTablesStopTheProcessor() throws Exception {
         shop.order("a");
         assertThat(Shop.stopMessage(shop.start(shop.processor(shop.database.withTablePrefix("missing_"), shop::pay))))

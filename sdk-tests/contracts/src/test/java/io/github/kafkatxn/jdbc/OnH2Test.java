@@ -15,6 +15,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -159,6 +160,19 @@ class OnH2Test extends DatabaseContract {
         });
         assertThat(Shop.stopMessage(processor)).contains("Connection.setTransactionIsolation");
         assertThat(shop.applied()).isEmpty();
+    }
+
+    @Test
+    void aTransformMayChooseTheSchemaOfATenant() throws Exception {
+        shop.execute("CREATE SCHEMA #tenant");
+        shop.order("a", "b");
+
+        shop.start((connection, order, outputs) -> {
+            shop.pay(connection, order, outputs);
+            connection.setSchema(shop.name.toUpperCase(Locale.ROOT) + "_TENANT");
+        });
+
+        shop.assertPaid("a", "b");
     }
 
     @Test

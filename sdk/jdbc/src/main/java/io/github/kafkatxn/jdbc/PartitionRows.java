@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.config.ConfigException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,18 +17,36 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
     private static final Logger LOG = LoggerFactory.getLogger(JdbcTransform.class);
     private static final String WHERE = " WHERE group_id = ? AND topic_id = ? AND partition_id = ?";
 
+    private record Position(long offset, long lockId) {}
+
     PartitionRows(String group, TopicIdPartition id) {
         this(group, id.topicId().toString(), id.partition(), id.topic());
     }
 
-    /** Locks the position and returns it. It is -1 before the first record, and empty if the row does not exist. */
+    /**
+     * Locks the position and returns it. It is -1 before the first record, and empty if the row does not exist.
+     *
+     * <p>{@link #store} sets the lock id back to 0 in the same transaction. So a committed lock id shows that a
+     * transform has committed changes without their position.
+     */
     OptionalLong lock(Sql sql, long lockId) throws SQLException {
-        if (sql.update("UPDATE #positions SET lock_id = ?" + WHERE, lockId, group, topicId, partition) == 0) {
+        String query = "SELECT next_offset, lock_id FROM #positions" + WHERE + " FOR UPDATE";
+        List<Position> rows =
+                sql.query(query, row -> new Position(row.getLong(1), row.getLong(2)), group, topicId, partition);
+        if (rows.isEmpty()) {
             return OptionalLong.empty();
         }
-        String query = "SELECT next_offset FROM #positions" + WHERE + " FOR UPDATE";
-        return OptionalLong.of(sql.query(query, row -> row.getLong(1), group, topicId, partition)
-                .get(0));
+        Position position = rows.get(0);
+        if (position.lockId != 0) {
+            throw new ConfigException("The transform for " + topic + "-" + partition
+                    + " has committed the database transaction itself, for example with COMMIT, TRUNCATE or a stored procedure."
+                    + " The database may contain changes of the records from "
+                    + (position.offset < 0 ? "the committed offset of the group" : "offset " + position.offset)
+                    + " on, which the processor would apply again. Remove the commit from the transform, undo these changes,"
+                    + " and run: UPDATE " + sql.tablePrefix() + "positions SET lock_id = 0" + literalWhere());
+        }
+        sql.update("UPDATE #positions SET lock_id = ?" + WHERE, lockId, group, topicId, partition);
+        return OptionalLong.of(position.offset);
     }
 
     /** Inserts the position. If two members do this at the same time, one of them fails and tries again later. */
@@ -65,7 +84,7 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
     /** {@return false if the lock is gone, because the transaction was rolled back} */
     boolean store(Sql sql, long lockId, long position, byte[] outputs) throws SQLException {
         if (sql.update(
-                        "UPDATE #positions SET next_offset = ?" + WHERE + " AND lock_id = ?",
+                        "UPDATE #positions SET next_offset = ?, lock_id = 0" + WHERE + " AND lock_id = ?",
                         position,
                         group,
                         topicId,
@@ -97,8 +116,12 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
     }
 
     String resetCommand(String tablePrefix) {
-        String where = " WHERE group_id = '" + group.replace("'", "''") + "' AND topic_id = '" + topicId
+        return "DELETE FROM " + tablePrefix + "outputs" + literalWhere() + " DELETE FROM " + tablePrefix + "positions"
+                + literalWhere();
+    }
+
+    private String literalWhere() {
+        return " WHERE group_id = '" + group.replace("'", "''") + "' AND topic_id = '" + topicId
                 + "' AND partition_id = " + partition + ";";
-        return "DELETE FROM " + tablePrefix + "outputs" + where + " DELETE FROM " + tablePrefix + "positions" + where;
     }
 }

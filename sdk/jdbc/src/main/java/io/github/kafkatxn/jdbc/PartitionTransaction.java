@@ -3,17 +3,12 @@ package io.github.kafkatxn.jdbc;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import io.github.kafkatxn.processor.DatabaseTransform.UnavailableException;
 import io.github.kafkatxn.processor.Outputs;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.config.ConfigException;
-import org.jspecify.annotations.Nullable;
 
 /** A database transaction that holds the lock on the position of a partition. Only one thread uses it. */
 final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
@@ -23,15 +18,10 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
     private final JdbcTransform.Handler<K, V> handler;
     private final BatchLimit limit;
     private final Sql sql;
-    private final long lockId = ThreadLocalRandom.current().nextLong();
+    private final ConnectionGuard guard;
+    private final long lockId = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
     private long position;
     private long begun;
-
-    /** The connection for the application, which cannot end the transaction. */
-    private final Connection guarded = (Connection) Proxy.newProxyInstance(
-            PartitionTransaction.class.getClassLoader(), new Class<?>[] {Connection.class}, this::invoke);
-
-    private @Nullable String forbiddenCall;
     private int records;
 
     /** True for REPEATABLE READ in MySQL, where a second record would read the snapshot of the first one. */
@@ -49,6 +39,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         this.handler = handler;
         this.limit = limit;
         this.sql = new Sql(transaction.connection(), database.tablePrefix);
+        this.guard = new ConnectionGuard(sql.connection(), rows.topic());
     }
 
     /** Locks the position. Ends the transaction if that fails, or if the partition has no row yet. */
@@ -87,19 +78,20 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
     }
 
     @Override
+    @SuppressWarnings("try") // Unlike a finally block, the resource cannot hide the exception of the transform.
     public void transform(ConsumerRecord<K, V> record, Outputs outputs) throws Exception {
         long start = System.nanoTime();
         records++;
         transaction.checkParticipants();
-        try {
-            handler.handle(guarded, record, outputs);
+        try (AutoCloseable restore = guard::restoreSchema) {
+            handler.handle(guard.guarded, record, outputs);
             transaction.endRecord();
         } catch (Exception e) {
-            requireNoForbiddenCall();
+            guard.requireNoForbiddenCall();
             transaction.checkParticipants();
             throw classify(e);
         }
-        requireNoForbiddenCall();
+        guard.requireNoForbiddenCall();
         transaction.checkParticipants();
         if (records > 1 && System.nanoTime() - start > BatchLimit.DEADLOCK_WAIT.toNanos()) {
             limit.conflict(rows.topic());
@@ -148,36 +140,5 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         return SqlErrors.isTemporary(thrown)
                 ? new UnavailableException("The database transaction has failed: " + thrown.getMessage(), thrown)
                 : thrown;
-    }
-
-    private @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
-        String name = method.getName();
-        if (name.equals("close")) {
-            return null;
-        }
-        if (name.equals("equals") && arguments != null) {
-            return proxy == arguments[0];
-        }
-        boolean ends = arguments == null
-                ? name.equals("commit") || name.equals("rollback")
-                : name.equals("setAutoCommit") && (boolean) arguments[0];
-        // H2 commits the open transaction when the isolation level is set.
-        if (ends || name.equals("setTransactionIsolation")) {
-            forbiddenCall = name;
-            requireNoForbiddenCall();
-        }
-        try {
-            return method.invoke(sql.connection(), arguments);
-        } catch (InvocationTargetException e) {
-            throw e.getTargetException();
-        }
-    }
-
-    private void requireNoForbiddenCall() {
-        if (forbiddenCall != null) {
-            throw new ConfigException("The transform for " + rows.topic() + " calls Connection." + forbiddenCall
-                    + ". Remove the call: the processor begins the transaction with the isolation level of the pool,"
-                    + " commits it, and rolls it back after an exception");
-        }
     }
 }

@@ -1,0 +1,72 @@
+package io.github.kafkatxn.jdbc;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.apache.kafka.common.config.ConfigException;
+import org.jspecify.annotations.Nullable;
+
+/** Gives a transform a connection that cannot end the transaction. Only one thread uses it. */
+final class ConnectionGuard {
+    final Connection guarded = (Connection) Proxy.newProxyInstance(
+            ConnectionGuard.class.getClassLoader(), new Class<?>[] {Connection.class}, this::invoke);
+
+    private final Connection connection;
+    private final String topic;
+    private @Nullable String forbiddenCall;
+    private @Nullable String originalSchema;
+    private @Nullable String originalCatalog;
+
+    ConnectionGuard(Connection connection, String topic) {
+        this.connection = connection;
+        this.topic = topic;
+    }
+
+    private @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
+        String name = method.getName();
+        if (name.equals("close")) {
+            return null;
+        }
+        if (name.equals("equals") && arguments != null) {
+            return proxy == arguments[0];
+        }
+        boolean ends = arguments == null
+                ? name.equals("commit") || name.equals("rollback")
+                : name.equals("setAutoCommit") && (boolean) arguments[0];
+        // H2 commits the open transaction when the isolation level is set.
+        if (ends || name.equals("setTransactionIsolation")) {
+            forbiddenCall = name;
+            requireNoForbiddenCall();
+        } else if (name.equals("setSchema") && originalSchema == null) {
+            originalSchema = connection.getSchema();
+        } else if (name.equals("setCatalog") && originalCatalog == null) {
+            originalCatalog = connection.getCatalog();
+        }
+        try {
+            return method.invoke(connection, arguments);
+        } catch (InvocationTargetException e) {
+            throw e.getTargetException();
+        }
+    }
+
+    /** Throws the exception of a forbidden call again, because the transform may have caught it. */
+    void requireNoForbiddenCall() {
+        if (forbiddenCall != null) {
+            throw new ConfigException("The transform for " + topic + " calls Connection." + forbiddenCall
+                    + ". Remove the call: the processor begins the transaction with the isolation level of the pool,"
+                    + " commits it, and rolls it back after an exception");
+        }
+    }
+
+    /** Undoes {@code setSchema} and {@code setCatalog}, so that the next record and this library find their tables. */
+    void restoreSchema() throws SQLException {
+        if (originalCatalog != null) {
+            connection.setCatalog(originalCatalog);
+        }
+        if (originalSchema != null) {
+            connection.setSchema(originalSchema);
+        }
+    }
+}
