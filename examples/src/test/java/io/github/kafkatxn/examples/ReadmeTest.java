@@ -23,10 +23,9 @@ class ReadmeTest {
     private static final Path README = ROOT.resolve("README.md");
 
     /** The classes whose code the guides quote. */
-    private static final Pattern CODE =
-            Pattern.compile("(ReadmeCode|MigrationCode|InDoubtCommitTest|Transfers"
-                    + "|ConsumeTransformProduce|Bank|LocalKafka|OrderController|PaymentsApplication|SerdesContract|DatabaseTest"
-                    + "|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
+    private static final Pattern CODE = Pattern.compile("(ReadmeCode|MigrationCode|InDoubtCommitTest|Transfers"
+            + "|ConsumeTransformProduce|Bank|LocalKafka|OrderController|PaymentsApplication|SerdesContract|DatabaseTest"
+            + "|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
 
     private static final StringBuilder COMPILED = new StringBuilder();
 

@@ -23,6 +23,7 @@ public final class Arguments {
               --input FILE                  the rows to process, one a line, UTF-8: a .csv file with column names in its
                                             first line, or any other text. The job reads them again and again. Default:
                                             10,000 wildlife strike reports (FAA)
+              --rate N                      rows per second during the faults, 100 to 100000. Default 1000
               --seconds S                   how long to run at full speed after the faults, 0 to 600. Default 5
               --kafka reference|apache      start the reference cluster in this process, or Apache Kafka in child
                                             processes. Default reference
@@ -51,6 +52,7 @@ public final class Arguments {
     private @Nullable Path input;
     private Kafka kafka = Kafka.REFERENCE;
     private int brokers = 3;
+    private int rate = 1_000;
     private int seconds = 5;
     private boolean keep;
     private boolean help;
@@ -108,6 +110,7 @@ public final class Arguments {
             case "--kafka" -> kafka = kafka(value(option, left));
             case "--brokers" -> brokers = number(option, value(option, left), 1, 3);
             case "--input" -> input = Path.of(value(option, left));
+            case "--rate" -> rate = number(option, value(option, left), 100, 100_000);
             case "--seconds" -> seconds = number(option, value(option, left), 0, 600);
             case "--keep" -> keep = true;
             case "--help", "-h" -> help = true;
@@ -179,6 +182,10 @@ public final class Arguments {
 
     int brokers() {
         return brokers;
+    }
+
+    int rate() {
+        return rate;
     }
 
     int seconds() {

@@ -141,12 +141,12 @@ public final class Job {
     }
 
     private void process(RowProducer producer, Optional<StartedKafka> kafka) {
-        console.line(instances.size() + " instances process " + RowProducer.ROWS_PER_SECOND + " rows per second");
+        console.line(instances.size() + " instances process " + arguments.rate() + " rows per second");
         console.everySecond(() -> "sent " + producer.sent() + ", committed " + (outputs.different() - outputs.dead())
                 + ", dead-lettered " + outputs.dead());
         JobFaults faults = new JobFaults(kafka, resources.group(), instances, producer, outputs, signal, console);
         try {
-            producer.start();
+            producer.start(arguments.rate());
             faults.run();
             if (arguments.seconds() > 0) {
                 runAtFullSpeed(producer);

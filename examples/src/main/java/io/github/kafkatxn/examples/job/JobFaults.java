@@ -9,6 +9,9 @@ final class JobFaults {
     /** Number of malformed rows that the job sends. */
     static final int MALFORMED = 3;
 
+    /** This many consecutive rows reach all partitions. */
+    private static final int ROWS_IN_ALL_PARTITIONS = 100;
+
     private static final Duration LIMIT = Duration.ofMinutes(3);
 
     private final Optional<StartedKafka> kafka;
@@ -69,8 +72,7 @@ final class JobFaults {
         InstanceProcess victim = instances.get(1);
         victim.pause();
         console.line("FAULT  paused " + victim + " (SIGSTOP) until others have done its work");
-        // The rows of the next second are in all partitions.
-        awaitOutputs(rows.sent() + RowProducer.ROWS_PER_SECOND);
+        awaitOutputs(rows.sent() + ROWS_IN_ALL_PARTITIONS);
         victim.resume();
         console.line("       " + victim + " continues");
     }

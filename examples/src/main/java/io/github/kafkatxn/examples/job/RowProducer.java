@@ -13,7 +13,6 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Writes the rows to the input topic, again and again. The keys of the records are 1, 2, 3 and so on. */
 final class RowProducer implements AutoCloseable {
-    static final int ROWS_PER_SECOND = 1_000;
 
     private static final int INTERVAL_MILLIS = 50;
 
@@ -51,9 +50,9 @@ final class RowProducer implements AutoCloseable {
                 new StringSerializer());
     }
 
-    /** Begins to send {@value #ROWS_PER_SECOND} rows per second. */
-    void start() {
-        var unused = timer.scheduleAtFixedRate(this::sendSome, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+    void start(int rowsPerSecond) {
+        var unused =
+                timer.scheduleAtFixedRate(() -> sendSome(rowsPerSecond), 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** From now on, sends as many rows as the application can process. */
@@ -74,8 +73,8 @@ final class RowProducer implements AutoCloseable {
         return sent;
     }
 
-    private synchronized void sendSome() {
-        int count = fullSpeed ? MAX_WAITING_ROWS : ROWS_PER_SECOND * INTERVAL_MILLIS / 1_000;
+    private synchronized void sendSome(int rowsPerSecond) {
+        int count = fullSpeed ? MAX_WAITING_ROWS : rowsPerSecond * INTERVAL_MILLIS / 1_000;
         int free = MAX_WAITING_ROWS - (sent - outputs.different());
         for (int i = 0; i < Math.min(count, free) && !stopped; i++) {
             send(lines.get(sent % lines.size()));

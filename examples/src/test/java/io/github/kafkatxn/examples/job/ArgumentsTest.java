@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.provider.Arguments;
 
 class ArgumentsTest {
 
@@ -60,6 +61,7 @@ class ArgumentsTest {
         rejected("--kafka starts a cluster", "--kafka", "apache", "--bootstrap-servers", "a:1");
         rejected("--bootstrap-servers localhost must have the form HOST:PORT", "--bootstrap-servers", "localhost");
         rejected("--bootstrap-servers a:1, must have the form HOST:PORT", "--bootstrap-servers", "a:1,");
+        rejected("--rate 99 must be a number from 100 to 100000", "--rate", "99");
         rejected("--seconds 601 must be a number from 0 to 600", "--seconds", "601");
         rejected("the port 65536 must be from 1 to 65535", "--bootstrap-servers", "a:1,b:65536");
         rejected("the port 0 must be from 1 to 65535", "--bootstrap-servers", "a:0");

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.provider.Arguments;
 
 /** Runs the whole job with all its faults. */
 @Timeout(900)
@@ -21,7 +23,8 @@ abstract class JobFixture {
 
     /** {@return the output of a successful run} */
     String run(String... args) {
-        Arguments arguments = Arguments.parse(args);
+        Arguments arguments = Arguments.parse(
+                Stream.concat(Stream.of(args), Stream.of("--rate=100")).toArray(String[]::new));
         PrintStream print = new PrintStream(out, true, StandardCharsets.UTF_8);
         int status = new Job(arguments, Rows.read(arguments.input()), print, print).run();
         String printed = out.toString(StandardCharsets.UTF_8);
