@@ -168,6 +168,17 @@ final class FailedRecordTracker {
         }
     }
 
+    /** The transform is called again for each record of the batch. A record that fails again logs the stack trace. */
+    void batchFailed(List<BufferedRecord> batch, Exception thrown) {
+        LOG.warn(
+                "{}: the transform for {} records from {} has failed; trying them one by one. Reason: {}",
+                lane,
+                batch.size(),
+                batch.get(0),
+                thrown.toString());
+        batch.forEach(record -> record.alone = true);
+    }
+
     /** The transform has returned normally. */
     void succeeded(BufferedRecord record) {
         if (!skipLongWait || longWaitDidNotHelp) {

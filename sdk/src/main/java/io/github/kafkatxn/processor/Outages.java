@@ -45,7 +45,8 @@ public final class Outages {
      * connection error of SQL. Looks at this exception only, not at its causes.
      *
      * <p>Kafka's {@link TimeoutException}, {@link DisconnectException} and {@link ThrottlingQuotaExceededException} are
-     * outages too. Serdes throw them if a schema registry is unavailable or overloaded.
+     * outages too. Serdes throw them if a schema registry is unavailable or overloaded. So is Confluent's
+     * {@code RestClientException} with the status 401, 408, 429 or 5xx.
      *
      * @param exception what a transform threw, or one of its causes
      * @return whether to wait for the other system
@@ -62,6 +63,7 @@ public final class Outages {
                 || (exception instanceof SQLTransientException temporary && !hasState(temporary, DATA_STATES))
                 || exception instanceof SQLNonTransientConnectionException
                 || exception instanceof SQLRecoverableException
+                || isOfSchemaRegistry(exception)
                 || (exception instanceof IOException && isOfHttpClient(exception))
                 || (exception instanceof SQLException sql && hasState(sql, SQL_STATES));
     }
@@ -76,6 +78,18 @@ public final class Outages {
         boolean isResponse = exception.getClass().getSimpleName().equals("HttpResponseException")
                 || exception.getCause() instanceof RuntimeException;
         return !isResponse && trace.length > 0 && HTTP_CLIENTS.stream().anyMatch(trace[0].getClassName()::startsWith);
+    }
+
+    /** Uses reflection, because the client of Confluent's schema registry is not a dependency. */
+    private static boolean isOfSchemaRegistry(Throwable exception) {
+        try {
+            return exception.getClass().getSimpleName().equals("RestClientException")
+                    && exception.getClass().getMethod("getStatus").invoke(exception) instanceof Integer status
+                    && (status == 401 || status == 408 || status == 429 || status >= 500);
+        } catch (ReflectiveOperationException e) {
+            // Other libraries have an exception with the same name.
+            return false;
+        }
     }
 
     private static boolean hasState(SQLException exception, List<String> prefixes) {

@@ -44,7 +44,10 @@ public final class ProcessorBuilder<P extends Processor> {
     int parallelism = 1;
     TransformOrder order = TransformOrder.KEY;
     int maxAttempts = 3;
-    int maxDeliveries = 5;
+
+    @Nullable
+    Integer maxDeliveries;
+
     boolean atLeastOnce;
     Duration commitInterval = Duration.ofMillis(10);
     Duration transformTimeout = Duration.ofMinutes(5);

@@ -94,7 +94,7 @@ final class Settings {
         this.groupId = builder.groupId;
         this.shareGroup = builder.shareGroup;
         this.atLeastOnce = builder.atLeastOnce;
-        this.maxDeliveries = builder.maxDeliveries;
+        this.maxDeliveries = Objects.requireNonNullElse(builder.maxDeliveries, 5);
         this.routes = Map.copyOf(builder.routes);
         this.deadLetterTopic = builder.deadLetterTopic;
         this.name = producer.transactionalId();
@@ -157,7 +157,10 @@ final class Settings {
         range("lanes", builder.lanes, 1, 1000);
         range("parallelism", builder.parallelism, 1, 10_000);
         range("maxAttempts", builder.maxAttempts, 1, Integer.MAX_VALUE);
-        range("maxDeliveries", builder.maxDeliveries, 2, Short.MAX_VALUE);
+        if (builder.maxDeliveries != null) {
+            range("maxDeliveries", builder.maxDeliveries, 2, Short.MAX_VALUE);
+            require(builder.shareGroup, "maxDeliveries is for share groups: use maxAttempts in a consumer group");
+        }
         duration("commitInterval", builder.commitInterval, Duration.ZERO);
         duration("transformTimeout", builder.transformTimeout, Duration.ofMillis(1));
         duration("shutdownTimeout", builder.shutdownTimeout, Duration.ofMillis(1));
@@ -183,6 +186,11 @@ final class Settings {
         Object reset = consumer.remove(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG);
         Map<String, Object> parsed = parse(consumer);
         Duration maxPollInterval = Duration.ofMillis(number(parsed, ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG));
+        int session = number(parsed, ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG);
+        int heartbeat = number(parsed, ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG);
+        require(
+                heartbeat < session,
+                "session.timeout.ms=" + session + " must be greater than heartbeat.interval.ms=" + heartbeat);
         ProducerSettings producer = producer(builder);
         Duration longestInterval = producer.transactionTimeout().dividedBy(2);
         require(

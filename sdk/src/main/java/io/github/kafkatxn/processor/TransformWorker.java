@@ -201,7 +201,7 @@ final class TransformWorker {
     private boolean failed(
             BufferedRecord last, @Nullable List<BufferedRecord> batch, Exception thrown, boolean unreadable) {
         if (batch != null) {
-            batch.forEach(record -> record.alone = true);
+            failures.batchFailed(batch, thrown);
             return false;
         }
         boolean hasDeadLetter = failures.failed(last, thrown, unreadable);

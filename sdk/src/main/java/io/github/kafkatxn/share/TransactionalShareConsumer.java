@@ -48,9 +48,8 @@ import org.jspecify.annotations.Nullable;
  * transaction.commit().orElseThrow();
  * }</pre>
  *
- * <p>Check the result of {@code sendShareAcknowledgementsToTransaction}. No released broker supports this call. If
- * you ignore that error, the transaction commits without the acknowledgements, and the broker delivers the records
- * again.
+ * <p>Check the result of {@code sendShareAcknowledgementsToTransaction}. No released broker supports this call. If you
+ * ignore that error, the transaction commits without the acknowledgements, and the broker delivers the records again.
  *
  * <p>The rules of a {@link KafkaShareConsumer} in explicit mode apply. Only one thread at a time may use the consumer,
  * except for {@link #wakeup()}. Acknowledge every record before the next poll. The methods throw the exceptions of

@@ -28,6 +28,7 @@ import org.apache.kafka.common.errors.ThrottlingQuotaExceededException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class OutagesTest {
@@ -103,5 +104,35 @@ class OutagesTest {
         assertThat(Outages.isOutage(new EOFException())).isFalse();
         assertThat(Outages.isOutage(new SQLException("duplicate key", "23505"))).isFalse();
         assertThat(Outages.isOutage(new IllegalStateException())).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "401, true",
+        "408, true",
+        "429, true",
+        "500, true",
+        "503, true",
+        "404, false",
+        "409, false",
+        "422, false"
+    })
+    void theStatusOfASchemaRegistryDecides(int status, boolean outage) {
+        assertThat(Outages.isOutage(new RestClientException(status))).isEqualTo(outage);
+    }
+
+    /** Like the exception of Confluent's client, which is not in Maven Central. */
+    public static final class RestClientException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        private final int status;
+
+        RestClientException(int status) {
+            this.status = status;
+        }
+
+        public int getStatus() {
+            return status;
+        }
     }
 }

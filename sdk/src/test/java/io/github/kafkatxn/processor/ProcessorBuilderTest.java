@@ -33,6 +33,8 @@ class ProcessorBuilderTest {
                 Arguments.of(builder(servers + ",other"), "host:port"),
                 Arguments.of(builder(servers).consumerProperty("auto.offset.reset", "lastest"), "earliest, latest"),
                 Arguments.of(builder(servers).consumerProperty("auto.offset.reset", "by_duration:1d"), "P1D"),
+                Arguments.of(builder(servers).maxDeliveries(3), "maxAttempts"),
+                Arguments.of(builder(servers).consumerProperty("session.timeout.ms", 1), "heartbeat.interval.ms"),
                 Arguments.of(builder(servers).deadLetterTopic("a b"), "deadLetterTopic=a b must"),
                 Arguments.of(builder(servers).producerProperty("partitioner.class", "Unknown"), "partitioner.class"),
                 Arguments.of(builder(servers).producerProperty("value.serializer", StringSerializer.class), "Topic.of"),

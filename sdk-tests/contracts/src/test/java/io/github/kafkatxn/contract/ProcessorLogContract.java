@@ -2,6 +2,7 @@ package io.github.kafkatxn.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.contract.TopicsContract.Topics;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.StopReason;
@@ -65,6 +66,24 @@ abstract class ProcessorLogContract extends ProcessorContract {
             }
             outputs.send(topics.output(), record.key(), record.value());
         });
+    }
+
+    @Test
+    void aFailedBatchIsLoggedEvenIfEachOfItsRecordsSucceeds() {
+        Topics topics = topics(1);
+        feedUniqueKeys(topics, 0, 10);
+
+        try (CapturedLog log = new CapturedLog()) {
+            start(withLongTimeouts(withDefaults(topics)).onBatch(topics.input(), (records, outputs) -> {
+                if (records.size() > 1) {
+                    throw new IllegalStateException("too many parameters");
+                }
+                records.forEach(record -> outputs.send(topics.output(), record.key(), record.value()));
+            }));
+            assertCopied(topics);
+
+            assertThat(log.lines("too many parameters")).first().asString().contains(" WARN ", topics.in() + "-0");
+        }
     }
 
     @Test

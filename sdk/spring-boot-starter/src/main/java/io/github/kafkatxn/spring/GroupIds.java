@@ -39,13 +39,13 @@ final class GroupIds {
         if (listenerGroupId != null && !listenerGroupId.equals(id)) {
             throw new IllegalArgumentException(
                     "group-id is required, because spring.kafka.consumer.group-id is set. Set the group-id of the"
- + " processor to " + listenerGroupId
+                            + " processor to " + listenerGroupId
                             + " if the processor replaces a listener of that group, otherwise to " + id);
         }
         if (applicationName == null) {
             LOG.warn(
                     "{}: the processor uses the group {}, which is named after the application class."
- + " If you rename that class or set spring.application.name,"
+                            + " If you rename that class or set spring.application.name,"
                             + " a new group processes all records again. To prevent this, set"
                             + " kafka-txn.processors.{}.group-id={}",
                     beanName,
