@@ -439,6 +439,8 @@
                 <dependency>io.zonky.test.postgres:*</dependency>
                 <dependency>org.postgresql:postgresql</dependency>
                 <dependency>com.h2database:h2</dependency>
+                <dependency>com.mysql:mysql-connector-j</dependency>
+                <dependency>org.mariadb.jdbc:mariadb-java-client</dependency>
                 <dependency>ch.qos.logback:logback-classic</dependency>
                 <dependency>org.junit.jupiter:junit-jupiter-engine</dependency>
                 <dependency>com.tngtech.archunit:archunit-junit5-engine</dependency>
