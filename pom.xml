@@ -59,7 +59,7 @@
     <!-- Formatting, Error Prone, Javadoc and dependencies are checked before the tests, but not with -Dtest or -DskipTests. -->
     <gates.skip>false</gates.skip>
     <!-- The tests end too soon to benefit from the optimising JIT compiler. -->
-    <surefire.jvm>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</surefire.jvm>
+    <surefire.jvm>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</surefire.jvm>
     <surefire.forks>5</surefire.forks>
     <bench.main>io.github.kafkatxn.bench.Bench</bench.main>
   </properties>

@@ -125,6 +125,9 @@ final class Launcher {
             command.add("-XX:TieredStopAtLevel=1");
             // Bytecode verification takes a tenth of the start time, and a Kafka release does not need it.
             command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
+            if ("Linux".equals(System.getProperty("os.name"))) {
+                command.add("-XX:+UseTransparentHugePages");
+            }
         }
         command.addAll(settings.jvmOptions());
         command.add(Startup.LOG_OPTION);

@@ -21,6 +21,9 @@ final class SharedKafka {
                 : ApacheKafka.builder()
                         .transactionVersion(transactionVersion)
                         .quickStart()
+                        .brokerProperty("num.network.threads", "1")
+                        .brokerProperty("num.io.threads", "2")
+                        .brokerProperty("metadata.max.idle.interval.ms", "5000")
                         .relayed()
                         .longBrokerSessionTimeout()
                         .start();
