@@ -179,6 +179,22 @@ abstract class DatabaseContract {
     }
 
     @Test
+    void aRecordWaitsForAFunctionOfTheApplication() throws Exception {
+        AtomicInteger attempts = new AtomicInteger();
+        shop.order("a", "b");
+
+        shop.start(shop.processor(shop.database, (connection, order, outputs) -> {
+                    if (attempts.incrementAndGet() == 1) {
+                        shop.execute(connection, "SELECT missing_function()");
+                    }
+                    shop.pay(connection, order, outputs);
+                })
+                .maxAttempts(1));
+
+        shop.assertPaid("a", "b");
+    }
+
+    @Test
     void eachRecordSeesWhatOthersHaveCommittedBeforeItsFirstQuery() throws Exception {
         shop.execute("CREATE TABLE #others (id VARCHAR(50))");
         shop.order("a", "b", "c");

@@ -220,6 +220,31 @@ class OnH2Test extends DatabaseContract {
         assertThat(shop.valuesUntil(shop.payments, "c")).containsExactly("a", "b", "c");
     }
 
+    @Test
+    void aFailureRemainsWhileAnotherRelayTriesTheSameRow(ReferenceCluster kafka) throws Exception {
+        FaultRule rejected = kafka.faults()
+                .on(ApiKey.PRODUCE)
+                .topic(shop.payments.name())
+                .everyTime()
+                .answerWith(Errors.INVALID_RECORD);
+        AtomicInteger commits = new AtomicInteger();
+        Outbox outbox = shop.outbox(shop.database(
+                ObservedDataSource.of(shop.pool, step -> commits.addAndGet(step.equals("after commit") ? 1 : 0))));
+        shop.send(outbox, List.of("a"));
+        Shop.await(() -> outbox.failure().isPresent());
+
+        int before = commits.get();
+        Shop.await(() -> {
+            shop.execute("UPDATE #relay SET owner_id = 'other', heartbeat = heartbeat + 1");
+            return commits.get() > before + 5;
+        });
+
+        assertThat(outbox.failure()).isPresent();
+        rejected.remove();
+        shop.execute("DELETE FROM #outbox");
+        Shop.await(() -> outbox.failure().isEmpty());
+    }
+
     /** Otherwise auto.offset.reset=latest would skip the stored outputs after a crash. */
     @Test
     void noRecordIsAppliedBeforeTheGroupHasAnOffset(ReferenceCluster kafka) throws Exception {

@@ -145,6 +145,8 @@ final class TopicRecords {
 
     synchronized void awaitLagZero(String group) {
         long start = System.nanoTime();
+        // A commit returns before its markers make the input records visible.
+        awaitMarkers(group, start);
         Map<TopicPartition, Integer> lag = lag(group);
         while (lag.isEmpty() || lag.values().stream().anyMatch(records -> records > 0)) {
             if (System.nanoTime() - start > MAX_WAIT.toNanos()) {
@@ -157,6 +159,10 @@ final class TopicRecords {
             lag = lag(group);
         }
         // The marker for the offsets can arrive before the markers for the outputs.
+        awaitMarkers(group, start);
+    }
+
+    private void awaitMarkers(String group, long start) {
         Set<String> committing = new HashSet<>(state.committingTransactions());
         while (!committing.isEmpty() && System.nanoTime() - start < MAX_WAIT.toNanos()) {
             pause(group);

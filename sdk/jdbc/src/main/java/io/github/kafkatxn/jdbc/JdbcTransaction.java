@@ -20,8 +20,24 @@ public interface JdbcTransaction extends AutoCloseable {
      */
     default void checkParticipants() {}
 
-    /** The transform has returned for one record. A framework can write and clear its caches before the next record. */
-    default void endRecord() {}
+    /**
+     * The transform has returned for one record. A framework can write and clear its caches before the next record.
+     *
+     * @return whether another record may use this transaction
+     */
+    default boolean endRecord() {
+        return true;
+    }
+
+    /**
+     * Runs the last statements of the transaction. If {@link #commit} calls code of the application, it must run them
+     * after that code instead, and must throw their exception.
+     *
+     * @param statements throws an exception if the transaction must not commit
+     */
+    default void runLast(Runnable statements) {
+        statements.run();
+    }
 
     /**
      * Commits the transaction. Must throw an exception if it rolls the transaction back instead.

@@ -91,7 +91,8 @@ public final class Outbox implements AutoCloseable {
     }
 
     /**
-     * {@return why the relay of this instance cannot send records now; empty if it works, or another relay is active}
+     * {@return why the relay of this instance cannot send records now; empty if it works, or if another relay sends
+     * them}
      */
     public Optional<Throwable> failure() {
         return relay.failure();

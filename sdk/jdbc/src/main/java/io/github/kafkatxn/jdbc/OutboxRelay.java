@@ -92,6 +92,8 @@ final class OutboxRelay {
     private @Nullable RelayRow awaitTakeover() throws SQLException {
         long heartbeat = -1;
         long changed = 0;
+        // Another relay may fail at the same row, so the failure remains until that row is gone.
+        Optional<Long> unsent = failure == null ? Optional.empty() : tables.oldestId();
         do {
             RelayRow row = tables.relayRow();
             if (row.heartbeat() != heartbeat) {
@@ -101,7 +103,9 @@ final class OutboxRelay {
             if ((row.free() || System.nanoTime() - changed > takeoverAfter.toNanos()) && tables.takeOver(row)) {
                 return row;
             }
-            failure = null;
+            if (failure != null && (unsent.isEmpty() || !unsent.equals(tables.oldestId()))) {
+                failure = null;
+            }
         } while (!isClosedWithin(HEARTBEAT));
         return null;
     }

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -113,6 +114,13 @@ final class OutboxTables {
             }
             return records;
         });
+    }
+
+    Optional<Long> oldestId() throws SQLException {
+        return database
+                .inTransaction(sql -> sql.query("SELECT id FROM #outbox ORDER BY id LIMIT 1", row -> row.getLong(1)))
+                .stream()
+                .findFirst();
     }
 
     /** Stores which rows the next Kafka transaction contains. */

@@ -24,8 +24,8 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
     private long begun;
     private int records;
 
-    /** True for REPEATABLE READ in MySQL, where a second record would read the snapshot of the first one. */
-    private boolean singleRecord;
+    /** No further record may use this transaction. */
+    private boolean full;
 
     PartitionTransaction(
             Database database,
@@ -47,7 +47,8 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         OptionalLong locked;
         try {
             locked = rows.lock(sql, lockId);
-            singleRecord = sql.isMySql()
+            // A second record would read the snapshot of the first one.
+            full = sql.isMySql()
                     && sql.connection().getTransactionIsolation() == Connection.TRANSACTION_REPEATABLE_READ;
         } catch (Throwable e) {
             try (transaction) {
@@ -85,7 +86,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         transaction.checkParticipants();
         try (AutoCloseable restore = guard::restoreSchema) {
             handler.handle(guard.guarded, record, outputs);
-            transaction.endRecord();
+            full |= !transaction.endRecord();
         } catch (Exception e) {
             guard.requireNoForbiddenCall();
             transaction.checkParticipants();
@@ -100,11 +101,23 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
 
     @Override
     public boolean isFull() {
-        return singleRecord || limit.isReached(begun);
+        return full || limit.isReached(begun);
     }
 
     @Override
     public void commit(long newPosition, byte[] outputs) throws Exception {
+        try {
+            transaction.runLast(() -> store(newPosition, outputs));
+            transaction.commit();
+        } catch (UnavailableException e) {
+            throw e;
+        } catch (SQLException | RuntimeException e) {
+            throw classify(e);
+        }
+    }
+
+    /** Fails if the database has rolled the transaction back. The commit itself would not report that. */
+    private void store(long newPosition, byte[] outputs) {
         try {
             if (!rows.store(sql, lockId, newPosition, outputs)) {
                 // After a deadlock, MySQL and H2 silently begin a new transaction with the next statement.
@@ -113,13 +126,8 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
             }
         } catch (SQLException e) {
             throw SqlErrors.isAfterIgnoredError(e) || SqlErrors.isConflict(e)
-                    ? classify(e)
+                    ? new IllegalStateException("Could not store the outputs: " + e.getMessage(), e)
                     : database.failure("store the outputs", e);
-        }
-        try {
-            transaction.commit();
-        } catch (SQLException | RuntimeException e) {
-            throw classify(e);
         }
     }
 

@@ -3,14 +3,19 @@ package io.github.kafkatxn.jdbc;
 import io.github.kafkatxn.processor.Outages;
 import java.sql.SQLException;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Recognises errors of a database, also if a framework has wrapped them. */
 final class SqlErrors {
     private static final int MYSQL_LOCK_TIMEOUT = 1205;
 
-    /** SQL states of PostgreSQL, H2 and MySQL. A migration may still create the table or column. */
-    private static final String[] MISSING_TABLE_OR_COLUMN = {"42P01", "42703", "42S02", "42S03", "42S04", "42S22"};
+    /** SQL states of PostgreSQL, H2 and MySQL for a missing table, column, function or permission. */
+    private static final Set<String> MISSING =
+            Set.of("42P01", "42703", "42883", "42501", "42S02", "42S03", "42S04", "42S22", "90022", "90096");
+
+    /** MySQL has no separate SQL state for a missing function or permission, only error codes. */
+    private static final Set<Integer> MYSQL_MISSING = Set.of(1142, 1143, 1305, 1370);
 
     private SqlErrors() {}
 
@@ -29,8 +34,15 @@ final class SqlErrors {
     static boolean isTemporary(Throwable thrown) {
         return isConflict(thrown)
                 || hasState(thrown, "25006")
-                || hasState(thrown, MISSING_TABLE_OR_COLUMN)
+                || sqlCauses(thrown).anyMatch(SqlErrors::needsMigration)
                 || sqlCauses(thrown).anyMatch(Outages::isOutage);
+    }
+
+    /** PostgreSQL's row-level security rejects the data of a record with the SQL state of a missing permission. */
+    private static boolean needsMigration(SQLException e) {
+        return (MISSING.contains(String.valueOf(e.getSQLState()))
+                        && !String.valueOf(e.getMessage()).contains("row-level security"))
+                || ("42000".equals(e.getSQLState()) && MYSQL_MISSING.contains(e.getErrorCode()));
     }
 
     /** {@return whether a table, a schema or a permission is missing} */

@@ -4,19 +4,25 @@ import io.github.kafkatxn.jdbc.JdbcTransaction;
 import java.sql.Connection;
 import javax.sql.DataSource;
 import org.apache.kafka.common.config.ConfigException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** A transaction of Spring's transaction manager, which {@code @Transactional} methods and repositories join. */
 final class SpringTransaction implements JdbcTransaction {
+    private static final Logger LOG = LoggerFactory.getLogger(SpringTransaction.class);
+
     private final PlatformTransactionManager manager;
     private final TransactionStatus status;
     private final Object resourceKey;
     private final Connection connection;
+    private boolean committed;
 
     SpringTransaction(PlatformTransactionManager manager, DataSource dataSource) {
         this.manager = manager;
@@ -54,21 +60,68 @@ final class SpringTransaction implements JdbcTransaction {
         });
     }
 
-    /** Clears the cached entities, so that the next record sees the changes that this record has made with SQL. */
+    /**
+     * Clears the cached entities, so that the next record sees the changes that this record has made with SQL. A record
+     * with callbacks ends the transaction, because they must not depend on later records.
+     */
     @Override
-    public void endRecord() {
+    public boolean endRecord() {
+        if (status.isRollbackOnly()) {
+            throw new IllegalStateException(
+                    "The transform has returned, but Spring has marked its transaction as rollback-only."
+                            + " If the transform catches the exception of a @Transactional method, list it in noRollbackFor");
+        }
         status.flush();
+        if (hasCallbacks()) {
+            return false;
+        }
         for (Object resource :
                 TransactionSynchronizationManager.getResourceMap().values()) {
             if (TransactionManagers.HAS_JPA && resource instanceof EntityManagerHolder holder) {
                 holder.getEntityManager().clear();
             }
         }
+        return true;
+    }
+
+    /** {@return whether the commit calls code of the application, such as a {@code @TransactionalEventListener}} */
+    private static boolean hasCallbacks() {
+        return TransactionSynchronizationManager.isSynchronizationActive()
+                && !TransactionSynchronizationManager.getSynchronizations().stream()
+                        .allMatch(OpenTransaction.class::isInstance);
+    }
+
+    @Override
+    public void runLast(Runnable statements) {
+        if (!hasCallbacks()) {
+            statements.run();
+            return;
+        }
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void beforeCommit(boolean readOnly) {
+                statements.run();
+            }
+
+            @Override
+            public void afterCompletion(int outcome) {
+                committed = outcome == STATUS_COMMITTED;
+            }
+        });
     }
 
     @Override
     public void commit() {
-        manager.commit(status);
+        try {
+            manager.commit(status);
+        } catch (RuntimeException e) {
+            if (!committed) {
+                throw e;
+            }
+            LOG.warn(
+                    "A callback has failed after the database commit. The record is applied; the callback is not repeated",
+                    e);
+        }
     }
 
     @Override

@@ -9,10 +9,13 @@ import java.util.Objects;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.kafka.transaction.KafkaTransactionManager;
 import org.springframework.orm.jpa.JpaTransactionManager;
@@ -27,6 +30,8 @@ final class TransactionManagers implements ManagedDataSources.Framework {
     static final boolean HAS_JPA = ClassUtils.isPresent(
                     "org.springframework.orm.jpa.JpaTransactionManager", TransactionManagers.class.getClassLoader())
             && ClassUtils.isPresent("jakarta.persistence.EntityManager", TransactionManagers.class.getClassLoader());
+
+    private static final Logger LOG = LoggerFactory.getLogger(TransactionManagers.class);
 
     private record Managed(DataSource dataSource, PlatformTransactionManager manager) {}
 
@@ -58,6 +63,11 @@ final class TransactionManagers implements ManagedDataSources.Framework {
 
     /** The parameter has an interface type, so that the JVM can verify this class without JPA. */
     private void add(@Nullable DataSource dataSource, PlatformTransactionManager manager) {
+        if (dataSource instanceof AbstractRoutingDataSource) {
+            LOG.warn(
+                    "JdbcTransform and the outbox use only the default target of the routing DataSource {}. If it chooses a tenant, give each tenant's database its own transaction manager, JdbcTransform and Outbox",
+                    dataSource.getClass().getName());
+        }
         if (dataSource != null) {
             all.add(new Managed(dataSource, manager));
             OpenTransaction.track((AbstractPlatformTransactionManager) manager, dataSource);

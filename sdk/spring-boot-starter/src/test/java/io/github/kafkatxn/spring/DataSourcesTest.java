@@ -152,15 +152,15 @@ class DataSourcesTest {
                                 || !shop.values(shop.payments).isEmpty());
     }
 
-    private static void book(DataSource database) {
+    static void book(DataSource database) {
         new JdbcTemplate(database).update("INSERT INTO booking VALUES (1)");
     }
 
-    private static int bookings(DataSource database) {
+    static int bookings(DataSource database) {
         return new JdbcTemplate(database).queryForList("SELECT * FROM booking").size();
     }
 
-    private static DataSource newDatabase() {
+    static DataSource newDatabase() {
         DataSource database = new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
         new JdbcTemplate(database)
                 .batchUpdate(

@@ -1,0 +1,71 @@
+package io.github.kafkatxn.spring;
+
+import static io.github.kafkatxn.spring.DataSourcesTest.book;
+import static io.github.kafkatxn.spring.DataSourcesTest.bookings;
+import static io.github.kafkatxn.spring.TestApplications.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.jdbc.JdbcTransform;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Spring calls a {@code @TransactionalEventListener} with the same callbacks as these tests. */
+class CallbacksTest {
+    @AutoClose
+    private final ReferenceCluster kafka = ReferenceCluster.start();
+
+    @AutoClose
+    private final ShopFixture shop = new ShopFixture(Map.of("bootstrap.servers", kafka.bootstrapServers()));
+
+    private final DataSource database = DataSourcesTest.newDatabase();
+
+    @Test
+    void aRecordSeesWhatTheCallbackOfThePreviousRecordHasBooked() throws Exception {
+        assertEachOrderSeesTheEarlierBookings(() -> book(database));
+    }
+
+    /** A database also rolls back if a statement fails. The callback may catch that exception. */
+    @Test
+    void aRollbackInACallbackRepeatsTheRecord() throws Exception {
+        AtomicBoolean first = new AtomicBoolean(true);
+
+        assertEachOrderSeesTheEarlierBookings(() -> {
+            book(database);
+            if (first.getAndSet(false)) {
+                new JdbcTemplate(database).execute("ROLLBACK");
+            }
+        });
+    }
+
+    private void assertEachOrderSeesTheEarlierBookings(Runnable beforeCommit) throws Exception {
+        for (int i = 0; i < 5; i++) {
+            shop.produce(shop.orders, "order");
+        }
+        JdbcTransform<String, String> transform = JdbcTransform.of(database, (connection, order, outputs) -> {
+            outputs.send(shop.payments, order.key(), Integer.toString(bookings(database)));
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void beforeCommit(boolean readOnly) {
+                    beforeCommit.run();
+                }
+            });
+        });
+
+        shop.application(processor -> processor.on(shop.orders, transform))
+                .withConfiguration(AutoConfigurations.of(DatabaseAutoConfiguration.class))
+                .withBean(DataSource.class, () -> database)
+                .run(context ->
+                        eventually().until(() -> shop.values(shop.payments).size() >= 5));
+
+        assertThat(shop.values(shop.payments)).containsExactly("0", "1", "2", "3", "4");
+        assertThat(bookings(database)).isEqualTo(5);
+    }
+}
