@@ -61,7 +61,7 @@ final class CollectedOutputs implements Outputs {
         }
         try {
             String name = topic.name();
-            TopicSerdes.OfTopic<K, V> serdes = worker.serdes.of(topic);
+            TopicSerdes.OfTopic<K, V> serdes = worker.outputSerdes.of(topic);
             byte[] keyBytes = RecordData.serialize(serdes.key().serializer(), name, headers, key);
             byte[] valueBytes = RecordData.serialize(serdes.value().serializer(), name, headers, value);
             OutputTopics topics = worker.lane.outputTopics;

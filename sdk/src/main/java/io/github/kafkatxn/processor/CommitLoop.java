@@ -3,6 +3,7 @@ package io.github.kafkatxn.processor;
 import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
 import io.github.kafkatxn.processor.ProcessorListener.Settlement;
 import io.github.kafkatxn.processor.StopReason.Kind;
+import io.github.kafkatxn.processor.TransactionContents.FailedOutput;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionStats;
@@ -16,15 +17,11 @@ import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.errors.InvalidProducerEpochException;
 import org.apache.kafka.common.errors.InvalidTxnTimeoutException;
@@ -45,6 +42,8 @@ final class CommitLoop {
 
     /** For closing a producer that has nothing to finish. */
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
+    /** After this many fast commits in a row, a producer returns to the configured transaction timeout. */
+    private static final int FAST_COMMITS = 50;
 
     private final Lane lane;
     private final int number;
@@ -57,6 +56,8 @@ final class CommitLoop {
     private final FencingCounter fencings;
     private long begun;
     private int batchSize;
+    private int partitionChanges;
+    private long fastCommits;
 
     CommitLoop(Lane lane, int number) {
         this.lane = lane;
@@ -75,7 +76,7 @@ final class CommitLoop {
             if (connect()) {
                 lane.producerReady();
                 while (commits.awaitTurn(number)) {
-                    fitBatchSize();
+                    replaceIfOutdated();
                     runTransaction();
                 }
             }
@@ -85,11 +86,23 @@ final class CommitLoop {
         }
     }
 
-    /** Replaces the producer if its buffer has no room for a record batch of each output partition. */
-    private synchronized void fitBatchSize() throws InterruptedException {
+    /**
+     * Replaces the producer in three cases:
+     *
+     * <ul>
+     *   <li>Its buffer has no room for a record batch of each output partition.
+     *   <li>A topic has new partitions. With old metadata, it would choose other partitions than the other producer.
+     *   <li>The brokers no longer need the time that {@link #allowMoreTime} has added.
+     * </ul>
+     */
+    private synchronized void replaceIfOutdated() throws InterruptedException {
         int fitting = lane.settings.batchSize(lane.outputTopics.partitionCount());
-        if (fitting < batchSize && !lane.isStopping()) {
-            batchSize = fitting;
+        int changes = lane.outputTopics.partitionChanges();
+        boolean fastAgain = settings != configured && fastCommits >= FAST_COMMITS;
+        if ((fitting < batchSize || changes != partitionChanges || fastAgain) && !lane.isStopping()) {
+            batchSize = Math.min(batchSize, fitting);
+            partitionChanges = changes;
+            settings = fastAgain ? configured : settings;
             close(CLOSE_TIMEOUT);
             producer = create();
             if (!connect()) {
@@ -128,9 +141,7 @@ final class CommitLoop {
             // one by one could exceed the transaction timeout.
             separately &= commits.usesSmallTransactions();
             for (BufferedRecord record : records) {
-                for (ProducerRecord<byte[], byte[]> output : record.outputs) {
-                    batch.sent.add(transaction.send(output));
-                }
+                sendOutputs(record, batch, transaction, separately);
                 if (separately && !transaction.flush().isSuccess()) {
                     break;
                 }
@@ -142,7 +153,40 @@ final class CommitLoop {
                     System.nanoTime() - begun > settings.transactionTimeout().toNanos() / 2;
             records = commits.take(batch);
         }
-        return transaction.flush().error().orElse(null);
+        TxnError error = transaction.flush().error().orElse(null);
+        if (error == null) {
+            batch.topics.forEach(topic -> lane.outputTopics.sentTo(topic, producer.partitionsFor(topic)));
+        }
+        return error;
+    }
+
+    /**
+     * KafkaProducer splits a record batch that is too large, but cannot separate a tiny record from a large one before
+     * it. To find such an output, {@code separately} flushes after each output that is the largest so far for its
+     * topic.
+     */
+    @SuppressWarnings("FutureReturnValueIgnored") // After many splits, a future throws a StackOverflowError.
+    private static void sendOutputs(
+            BufferedRecord record,
+            TransactionContents batch,
+            Transaction<byte[], byte[]> transaction,
+            boolean separately) {
+        Map<String, Integer> largest = separately ? new HashMap<>() : null;
+        for (ProducerRecord<byte[], byte[]> output : record.outputs) {
+            String topic = output.topic();
+            batch.topics.add(topic);
+            transaction.send(output, (metadata, failure) -> {
+                if (failure != null) {
+                    batch.failedOutputs.add(new FailedOutput(record, topic, failure));
+                }
+            });
+            if (largest != null && RecordSize.of(output) > largest.getOrDefault(topic, 0)) {
+                largest.put(topic, RecordSize.of(output));
+                if (!transaction.flush().isSuccess()) {
+                    return;
+                }
+            }
+        }
     }
 
     /** Commits. If the coordinator does not answer, repeats the commit until the transaction timeout has passed. */
@@ -168,6 +212,8 @@ final class CommitLoop {
     }
 
     private void committed(TransactionContents batch) {
+        fastCommits =
+                System.nanoTime() - begun < configured.transactionTimeout().toNanos() / 2 ? fastCommits + 1 : 0;
         commits.committed(batch);
         lane.committed(batch);
     }
@@ -178,6 +224,7 @@ final class CommitLoop {
             @Nullable TxnError error,
             boolean handedOver)
             throws InterruptedException {
+        fastCommits = 0;
         TxnError reason = error != null ? error : previousNotCommitted();
         // An instance with the same name fences both producers of a lane. Only the first producer counts this, and
         // before it is replaced. Otherwise both instances could stop.
@@ -243,15 +290,11 @@ final class CommitLoop {
     private boolean handleRejectedOutputs(TransactionContents batch, TxnError reason) {
         Map<BufferedRecord, Throwable> refused = new HashMap<>();
         Map<String, BufferedRecord> undelivered = new HashMap<>();
-        Iterator<Future<RecordMetadata>> sent = batch.sent.iterator();
-        for (BufferedRecord record : batch.records) {
-            for (ProducerRecord<byte[], byte[]> output : record.outputs) {
-                Throwable refusal = sent.hasNext() ? failure(sent.next()) : null;
-                if (refusal != null && isBecauseOfContent(refusal)) {
-                    refused.put(record, refusal);
-                } else if (refusal instanceof TimeoutException) {
-                    undelivered.putIfAbsent(output.topic(), record);
-                }
+        for (FailedOutput output : batch.failedOutputs) {
+            if (isBecauseOfContent(output.cause())) {
+                refused.put(output.input(), output.cause());
+            } else if (output.cause() instanceof TimeoutException) {
+                undelivered.putIfAbsent(output.topic(), output.input());
             }
         }
         boolean deleted = false;
@@ -280,20 +323,6 @@ final class CommitLoop {
         boolean undelivered = reason.operation() == Operation.SEND && reason.cause() instanceof TimeoutException;
         return undelivered
                 || System.nanoTime() - begun > settings.transactionTimeout().toNanos() / 2;
-    }
-
-    private static @Nullable Throwable failure(Future<?> sent) {
-        try {
-            if (sent.isDone()) {
-                sent.get();
-            }
-            return null;
-        } catch (ExecutionException e) {
-            return e.getCause();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return null;
-        }
     }
 
     /** A TxnException means that this record was not sent, because an earlier record of the transaction had failed. */
@@ -377,7 +406,7 @@ final class CommitLoop {
                 : producer().partitionsFor(topic);
     }
 
-    /** Waits while {@link #fitBatchSize} replaces the producer, because that must not look like an outage. */
+    /** Waits while {@link #replaceIfOutdated} replaces the producer, because that must not look like an outage. */
     private synchronized TransactionalProducer<byte[], byte[]> producer() {
         return producer;
     }

@@ -13,6 +13,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -84,12 +86,19 @@ final class FailedRecordTracker {
             waitForEndOfOutage(record, outage, thrown);
             return false;
         }
-        Throwable serde = find(thrown, SerdeException.class::isInstance);
-        if (serde != null) {
+        Throwable misconfigured = find(
+                thrown,
+                e -> e instanceof SerdeException
+                        || (!rejected
+                                && (e instanceof AuthenticationException || e instanceof AuthorizationException)));
+        if (misconfigured != null) {
             lane.stop(StopReason.of(
                     Kind.CONFIGURATION,
-                    StopReason.withoutPeriod(serde.getMessage())
-                            + ". Correct the serde, or the properties of the consumers and producers",
+                    StopReason.withoutPeriod(misconfigured.getMessage())
+                            + (misconfigured instanceof SerdeException
+                                    ? ". Correct the serde, or the properties of the consumers and producers"
+                                    : ". Correct the credentials or the permissions of the serde or the transform. Input: "
+                                            + record),
                     ErrorClassifier.classify(Operation.TRANSFORM, thrown, Condition.USABLE)));
             return false;
         }

@@ -5,12 +5,14 @@ import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.producer.Partitioner;
 import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.KafkaException;
@@ -35,6 +37,12 @@ final class OutputTopics implements AutoCloseable {
     private final Map<String, Integer> existing = new ConcurrentHashMap<>();
 
     private final Set<String> missing = ConcurrentHashMap.newKeySet();
+    /** The number of partitions of each topic, as known to the producer that has last sent to it. */
+    private final Map<String, Integer> lastSent = new ConcurrentHashMap<>();
+
+    private final AtomicInteger partitionChanges = new AtomicInteger();
+    /** What the partitioner has last received for each topic; guarded by the partitioner. */
+    private final Map<String, Cluster> clusters = new HashMap<>();
 
     /** No broker has described an output topic. The record waits and is tried again. */
     static final class NoAnswerException extends RuntimeException {
@@ -62,6 +70,21 @@ final class OutputTopics implements AutoCloseable {
     /** {@return the number of partitions of all topics to which the transforms have sent outputs} */
     int partitionCount() {
         return existing.values().stream().mapToInt(Integer::intValue).sum();
+    }
+
+    /** A producer that knows these partitions has sent outputs to the topic. */
+    void sentTo(String topic, TxnResult<List<PartitionInfo>> partitions) {
+        Integer before = partitions.isSuccess()
+                ? lastSent.put(topic, partitions.orElseThrow().size())
+                : null;
+        if (before != null && before != partitions.orElseThrow().size()) {
+            partitionChanges.incrementAndGet();
+        }
+    }
+
+    /** {@return how often the producers have noticed another number of partitions} */
+    int partitionChanges() {
+        return partitionChanges.get();
     }
 
     /** {@return whether the topic exists and the producer chooses its partitions} */
@@ -95,7 +118,13 @@ final class OutputTopics implements AutoCloseable {
             Integer chosen = given;
             if (chosen == null && partitioner != null) {
                 synchronized (partitioner) {
-                    chosen = partitioner.partition(topic, key, keyBytes, value, valueBytes, cluster(partitions));
+                    Cluster cluster = clusters.compute(
+                            topic,
+                            (name, known) -> known != null
+                                            && known.partitionsForTopic(name).equals(partitions)
+                                    ? known
+                                    : cluster(partitions));
+                    chosen = partitioner.partition(topic, key, keyBytes, value, valueBytes, cluster);
                 }
             }
             if (chosen != null) {

@@ -184,25 +184,30 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     }
 
     /**
-     * Waits until the processor has stopped.
+     * Waits until all threads of the processor have ended.
      *
      * @param timeout how long to wait at most
-     * @return why it has stopped; empty if it still runs
+     * @return the {@link #stopReason()}
      * @throws InterruptedException if the calling thread is interrupted
      */
     public final Optional<StopReason> awaitStop(Duration timeout) throws InterruptedException {
         long start = System.nanoTime();
         for (Lane lane : lanes) {
             if (!lane.awaitEnd(timeout.minusNanos(System.nanoTime() - start))) {
-                return Optional.empty();
+                return stopReason();
             }
         }
         return Optional.ofNullable(reason.get());
     }
 
-    /** {@return why the processor has stopped; empty until all its threads have ended} */
+    /**
+     * {@return why the processor has stopped; empty until all its threads have ended, or the shutdown timeout has
+     * passed}
+     */
     public final Optional<StopReason> stopReason() {
-        return lanes.stream().allMatch(Lane::hasEnded) ? Optional.ofNullable(reason.get()) : Optional.empty();
+        return lanes.stream().allMatch(Lane::hasEnded) || stop.isPast(1)
+                ? Optional.ofNullable(reason.get())
+                : Optional.empty();
     }
 
     /**
@@ -217,7 +222,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
             return;
         }
         try {
-            if (awaitStop(stop.remaining()).isEmpty()) {
+            awaitStop(stop.remaining());
+            if (!lanes.stream().allMatch(Lane::hasEnded)) {
                 LOG.error(
                         "{}: some threads still run after the shutdown timeout, probably because a transform "
                                 + "ignores its interrupt. Their outputs are not committed",

@@ -116,7 +116,8 @@ public final class ProcessorBuilder<P extends Processor> {
 
     /**
      * Writes records that cannot be processed to this topic, and continues. Without it the processor stops at such a
-     * record. The dead letter and the offset of the record are committed in the same transaction.
+     * record. A {@link ShareProcessor} always needs it. The dead letter and the offset of the record are committed in
+     * the same transaction.
      *
      * <p>A dead letter has the key, value and headers that were read, followed by these headers. Their values are UTF-8
      * text, shortened if the record would otherwise exceed {@code max.request.size}.
@@ -173,8 +174,9 @@ public final class ProcessorBuilder<P extends Processor> {
     }
 
     /**
-     * How many transforms a lane runs at the same time, default 1. Records with the same key are transformed one after
-     * the other, unless {@link #parallelism(int, TransformOrder)} has set another order.
+     * How many transforms a lane runs at the same time, default 1. Records with the same key in the same partition are
+     * transformed one after the other, unless {@link #parallelism(int, TransformOrder)} has set another order. Records
+     * of different topics never wait for each other.
      *
      * @param transforms from 1 to 10000
      * @return this

@@ -23,6 +23,7 @@ import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** The checked settings of a processor. Immutable. */
 final class Settings {
@@ -169,12 +170,12 @@ final class Settings {
                 builder.shareGroup || !builder.atLeastOnce,
                 "atLeastOnce() is for share groups: use ShareProcessor, or remove it");
         String deadLetters = builder.deadLetterTopic;
+        require(
+                deadLetters != null || !builder.shareGroup,
+                "a share group needs deadLetterTopic: a stop cannot keep a failed record, because the broker drops it after a few deliveries");
         if (deadLetters != null) {
-            notBlank("deadLetterTopic", deadLetters);
-            require(
-                    deadLetters.matches("[\\w.-]{1,249}"),
-                    "deadLetterTopic=" + deadLetters
-                            + " must consist of at most 249 letters, digits, '.', '_' and '-'");
+
+            Topic.requireValidName("deadLetterTopic", deadLetters);
             require(
                     !builder.routes.containsKey(deadLetters),
                     "deadLetterTopic=" + deadLetters + " is also an input topic: the processor would read its own dead"
@@ -192,6 +193,15 @@ final class Settings {
                 heartbeat < session,
                 "session.timeout.ms=" + session + " must be greater than heartbeat.interval.ms=" + heartbeat);
         ProducerSettings producer = producer(builder);
+        Object servers = builder.consumerProperties.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG);
+        Object producerServers = builder.producerProperties.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG);
+        if (!Objects.equals(servers, producerServers)) {
+            LoggerFactory.getLogger(Processor.class)
+                    .warn(
+                            "The consumers connect to {} and the producers to {}. Both must belong to the same cluster, or no transaction can commit",
+                            servers,
+                            producerServers);
+        }
         Duration longestInterval = producer.transactionTimeout().dividedBy(2);
         require(
                 builder.commitInterval.compareTo(longestInterval) <= 0,

@@ -163,7 +163,7 @@ final class ShareInput implements Input {
             for (ConsumerRecord<byte[], byte[]> record : polled) {
                 BufferedRecord buffered = buffer(record);
                 int deliveries = deliveries(record);
-                if (deliveries >= settings.maxDeliveries && (settings.deadLetterTopic != null || !canRenew)) {
+                if (deliveries >= settings.maxDeliveries) {
                     lane.failures.reject(buffered, new KafkaException("delivered " + deliveries + REASONS));
                 } else if (deliveries >= settings.maxDeliveries - 1 && canRenew) {
                     deliveredOften.add(buffered);
@@ -500,6 +500,15 @@ final class ShareInput implements Input {
         closed = true;
         for (Runnable request = requests.poll(); request != null; request = requests.poll()) {
             request.run();
+        }
+        List<BufferedRecord> last = acquired.values().stream()
+                .filter(record -> deliveries(record.input) >= settings.maxDeliveries)
+                .toList();
+        if (!last.isEmpty()) {
+            LOG.error(
+                    "{}: stopping without the dead letters of {}. If these records have reached share.delivery.count.limit, the group does not deliver them again; then write them to the input topic again",
+                    lane,
+                    last);
         }
         consumer.close(timeout);
     }

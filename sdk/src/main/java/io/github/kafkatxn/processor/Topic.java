@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor;
 
 import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.serialization.Serde;
 
 /**
@@ -18,6 +19,8 @@ import org.apache.kafka.common.serialization.Serde;
  * @param <V> value type
  */
 public final class Topic<K, V> {
+    private static final Pattern VALID_NAME = Pattern.compile("[\\w.-]{1,249}");
+
     private final String name;
     private final Supplier<? extends Serde<K>> keySerde;
     private final Supplier<? extends Serde<V>> valueSerde;
@@ -37,13 +40,11 @@ public final class Topic<K, V> {
      * @param <K> key type
      * @param <V> value type
      * @return the topic
-     * @throws IllegalArgumentException if the name is empty
+     * @throws IllegalArgumentException if Kafka does not allow the name
      */
     public static <K, V> Topic<K, V> of(
             String name, Supplier<? extends Serde<K>> keySerde, Supplier<? extends Serde<V>> valueSerde) {
-        if (name.isBlank()) {
-            throw new IllegalArgumentException("the name of a topic must not be empty");
-        }
+        requireValidName("topic", name);
         return new Topic<>(
                 name, Objects.requireNonNull(keySerde, "keySerde"), Objects.requireNonNull(valueSerde, "valueSerde"));
     }
@@ -67,5 +68,12 @@ public final class Topic<K, V> {
     @Override
     public String toString() {
         return name;
+    }
+
+    static void requireValidName(String what, String name) {
+        if (!VALID_NAME.matcher(name).matches()) {
+            throw new IllegalArgumentException(
+                    what + "='" + name + "' must consist of 1 to 249 letters, digits, '.', '_' and '-'");
+        }
     }
 }

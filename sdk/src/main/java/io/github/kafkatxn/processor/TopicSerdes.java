@@ -18,13 +18,15 @@ final class TopicSerdes implements AutoCloseable {
      */
     private static final int MAX_TOPICS = 1_000;
 
-    private final Settings settings;
+    private final Map<String, Object> properties;
 
     /** In the order in which they were made. */
     private final Map<Topic<?, ?>, OfTopic<?, ?>> all = new LinkedHashMap<>();
 
-    TopicSerdes(Settings settings) {
-        this.settings = settings;
+    /** The serdes receive the properties of both clients. If they differ, the preferred ones apply. */
+    TopicSerdes(Map<String, Object> preferred, Map<String, Object> others) {
+        this.properties = new HashMap<>(others);
+        this.properties.putAll(preferred);
     }
 
     /** The serdes of a topic cannot be used, whatever the record contains. */
@@ -87,15 +89,13 @@ final class TopicSerdes implements AutoCloseable {
     }
 
     private <K, V> OfTopic<K, V> create(Topic<K, V> topic) {
-        Map<String, Object> properties = new HashMap<>(settings.producer.properties());
-        properties.putAll(settings.consumerProperties);
         Serde<K> key = null;
         Serde<V> value = null;
         try {
             key = topic.newKeySerde();
-            key.configure(properties, true);
+            key.configure(new HashMap<>(properties), true);
             value = topic.newValueSerde();
-            value.configure(properties, false);
+            value.configure(new HashMap<>(properties), false);
             return new OfTopic<>(key, value);
         } catch (Exception e) {
             Utils.closeQuietly(key, "key serde");

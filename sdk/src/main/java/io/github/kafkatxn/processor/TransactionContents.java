@@ -1,20 +1,23 @@
 package io.github.kafkatxn.processor;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Future;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.producer.RecordMetadata;
 
 /** The input records of one transaction, their outputs and the offsets to commit. */
 final class TransactionContents {
     final List<BufferedRecord> records = new ArrayList<>();
 
-    /** The futures that the producer has returned: one for each output of {@link #records}, in the same order. */
-    final List<Future<RecordMetadata>> sent = new ArrayList<>();
-
+    /** The topics of the outputs. */
+    final Set<String> topics = new HashSet<>();
+    /** The outputs that the producer could not deliver. Its I/O thread adds them. */
+    final Queue<FailedOutput> failedOutputs = new ConcurrentLinkedQueue<>();
     /** The last record of each partition. */
     final Map<PartitionQueue, BufferedRecord> last = new LinkedHashMap<>();
 
@@ -26,6 +29,8 @@ final class TransactionContents {
 
     /** The transaction accepts no more records. */
     boolean complete;
+
+    record FailedOutput(BufferedRecord input, String topic, Exception cause) {}
 
     /** {@return whether a partition of this batch belongs to another member now} */
     boolean hasLostPartition() {

@@ -5,7 +5,10 @@ package io.github.kafkatxn.processor;
  * sends the outputs in the order of the input.
  */
 public enum TransformOrder {
-    /** A transform starts after those of all earlier records with the same key. Records without a key do not wait. */
+    /**
+     * A transform starts after those of all earlier records with the same key in the same partition. Records without a
+     * key do not wait.
+     */
     KEY,
     /** A transform starts after those of all earlier records of the same partition. */
     PARTITION,

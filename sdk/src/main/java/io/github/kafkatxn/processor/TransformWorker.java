@@ -47,7 +47,8 @@ final class TransformWorker {
     private final TransformQueue transforms;
     private final CommitQueue commits;
     private final FailedRecordTracker failures;
-    final TopicSerdes serdes;
+    private final TopicSerdes inputSerdes;
+    final TopicSerdes outputSerdes;
     private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
     private volatile @Nullable Thread thread;
 
@@ -67,12 +68,14 @@ final class TransformWorker {
         this.transforms = lane.transforms;
         this.commits = lane.commits;
         this.failures = lane.failures;
-        this.serdes = new TopicSerdes(lane.settings);
+        this.inputSerdes = new TopicSerdes(lane.settings.consumerProperties, lane.settings.producer.properties());
+        this.outputSerdes = new TopicSerdes(lane.settings.producer.properties(), lane.settings.consumerProperties);
     }
 
     void run() throws InterruptedException {
         thread = Thread.currentThread();
-        try (serdes) {
+        try (inputSerdes;
+                outputSerdes) {
             for (List<BufferedRecord> records = transforms.take(); !records.isEmpty(); records = transforms.take()) {
                 transformAll(records);
             }
@@ -157,7 +160,7 @@ final class TransformWorker {
         current = last;
         state.setRelease(State.RUNNING);
         try {
-            TopicSerdes.OfTopic<K, V> serde = serdes.of(route.topic());
+            TopicSerdes.OfTopic<K, V> serde = inputSerdes.of(route.topic());
             if (route.transform() != null) {
                 ConsumerRecord<K, V> input = serde.read(last.input);
                 unreadable = false;

@@ -33,9 +33,13 @@ class ProcessorBuilderTest {
                 Arguments.of(builder(servers + ",other"), "host:port"),
                 Arguments.of(builder(servers).consumerProperty("auto.offset.reset", "lastest"), "earliest, latest"),
                 Arguments.of(builder(servers).consumerProperty("auto.offset.reset", "by_duration:1d"), "P1D"),
+                Arguments.of(
+                        ShareProcessor.builder(servers, "group")
+                                .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {}),
+                        "needs deadLetterTopic"),
                 Arguments.of(builder(servers).maxDeliveries(3), "maxAttempts"),
                 Arguments.of(builder(servers).consumerProperty("session.timeout.ms", 1), "heartbeat.interval.ms"),
-                Arguments.of(builder(servers).deadLetterTopic("a b"), "deadLetterTopic=a b must"),
+                Arguments.of(builder(servers).deadLetterTopic("a b"), "deadLetterTopic='a b' must"),
                 Arguments.of(builder(servers).producerProperty("partitioner.class", "Unknown"), "partitioner.class"),
                 Arguments.of(builder(servers).producerProperty("value.serializer", StringSerializer.class), "Topic.of"),
                 Arguments.of(builder(servers).commitInterval(Duration.ofSeconds(30)), "transaction.timeout.ms"));
@@ -92,5 +96,11 @@ class ProcessorBuilderTest {
                         .producerProperty("batch.size", 16 << 20)
                         .build())
                 .doesNotThrowAnyException();
+    }
+
+    @Test
+    void aTopicRejectsANameThatKafkaDoesNotAllow() {
+        assertThatThrownBy(() -> Topic.of("out ", Serdes::String, Serdes::String))
+                .hasMessageContaining("'out '");
     }
 }

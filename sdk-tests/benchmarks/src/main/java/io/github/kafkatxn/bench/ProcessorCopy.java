@@ -38,9 +38,12 @@ final class ProcessorCopy {
     }
 
     /** Needs a broker that supports share acknowledgements in transactions. */
-    static Copy ofShareGroup(int lanes) {
-        return (bootstrapServers, group, input, output) ->
-                start(ShareProcessor.builder(bootstrapServers, group).lanes(lanes), bytes(input), output, 0);
+    static Copy ofShareGroup(int lanes, String deadLetterTopic) {
+        return (bootstrapServers, group, input, output) -> start(
+                ShareProcessor.builder(bootstrapServers, group).lanes(lanes).deadLetterTopic(deadLetterTopic),
+                bytes(input),
+                output,
+                0);
     }
 
     private static Copy.Running start(

@@ -21,10 +21,14 @@ final class ShareBenchmark {
             Map<String, Callable<Long>> candidates = new LinkedHashMap<>();
             candidates.put(
                     "consumer group", () -> Throughput.ofConsumerGroup(broker, ProcessorCopy.withDefaults(), input));
-            candidates.put("share group", () -> Throughput.ofShareGroup(broker, ProcessorCopy.ofShareGroup(1), input));
+            candidates.put(
+                    "share group",
+                    () -> Throughput.ofShareGroup(
+                            broker, ProcessorCopy.ofShareGroup(1, broker.newTopic("dead")), input));
             candidates.put(
                     "share group, " + MANY + " lanes",
-                    () -> Throughput.ofShareGroup(broker, ProcessorCopy.ofShareGroup(MANY), input));
+                    () -> Throughput.ofShareGroup(
+                            broker, ProcessorCopy.ofShareGroup(MANY, broker.newTopic("dead")), input));
             Rounds<Long> measured = Rounds.run("records/s", rounds, candidates);
             for (String name : candidates.keySet()) {
                 System.out.printf(

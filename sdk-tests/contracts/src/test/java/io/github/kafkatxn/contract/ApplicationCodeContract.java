@@ -4,7 +4,6 @@ import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.contract.TopicsContract.Topics;
 import io.github.kafkatxn.processor.Guarantee;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorListener;

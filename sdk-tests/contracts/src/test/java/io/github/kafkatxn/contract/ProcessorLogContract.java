@@ -2,7 +2,6 @@ package io.github.kafkatxn.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.contract.TopicsContract.Topics;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.StopReason;

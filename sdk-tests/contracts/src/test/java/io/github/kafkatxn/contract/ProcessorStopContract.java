@@ -88,7 +88,7 @@ abstract class ProcessorStopContract extends ProcessorContract {
         try {
             await(transforming);
             processor.close();
-            assertThat(processor.stopReason()).isEmpty();
+            assertThat(processor.stopReason()).isPresent();
             runner.join(60_000);
             assertThat(reason.get()).isNotNull();
         } finally {

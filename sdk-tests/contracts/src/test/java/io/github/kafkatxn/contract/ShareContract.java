@@ -4,7 +4,6 @@ import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.contract.TopicsContract.Topics;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.RecordTransform;
 import io.github.kafkatxn.processor.ShareProcessor;
@@ -85,16 +84,13 @@ abstract class ShareContract extends ProcessorContract {
 
     /** Begins to build a processor with short timeouts, a dead-letter topic and {@code atLeastOnce()}. */
     ProcessorBuilder<ShareProcessor> settings(Topics topics) {
-        return withoutDeadLetters(topics).deadLetterTopic(topics.deadLetters());
-    }
-
-    ProcessorBuilder<ShareProcessor> withoutDeadLetters(Topics topics) {
         return exactlyOnceOnly(topics).atLeastOnce();
     }
 
-    /** As {@link #withoutDeadLetters}, but without {@code atLeastOnce()}. */
+    /** As {@link #settings(Topics)}, but without {@code atLeastOnce()}. */
     ProcessorBuilder<ShareProcessor> exactlyOnceOnly(Topics topics) {
-        return withShortTimeouts(ShareProcessor.builder(bootstrapServers(), topics.group()));
+        return withShortTimeouts(ShareProcessor.builder(bootstrapServers(), topics.group()))
+                .deadLetterTopic(topics.deadLetters());
     }
 
     ShareProcessor startShare(

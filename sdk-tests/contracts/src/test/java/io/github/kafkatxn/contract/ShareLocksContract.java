@@ -4,7 +4,6 @@ import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.contract.TopicsContract.Topics;
 import io.github.kafkatxn.processor.Processor;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -161,32 +160,5 @@ abstract class ShareLocksContract extends ShareContract {
         List<String> all = new ArrayList<>(probe().committedValues(topics.out()));
         all.addAll(probe().committedValues(topics.deadLetters()));
         return all;
-    }
-
-    /** Without a dead-letter topic, the processor may stop. A record must not disappear. */
-    @Test
-    void withoutADeadLetterTopicASlowRecordIsNotLost() {
-        Topics topics = shareTopicsWithShortLocks();
-        feedSeparately(topics, 3);
-
-        Processor processor = start(withoutDeadLetters(topics).on(topics.input(), (record, outputs) -> {
-            if (record.offset() == 1) {
-                takeTime(SHORT_LOCK.multipliedBy(2));
-            }
-            outputs.send(topics.output(), record.key(), record.value());
-        }));
-        eventually("an output, or a reason to stop")
-                .until(() -> probe().committedValues(topics.out()).contains("0:0001")
-                        || processor.stopReason().isPresent());
-
-        assertThat(canRenewLocks()).isEqualTo(processor.stopReason().isEmpty());
-        processor
-                .stopReason()
-                .ifPresent(reason -> assertThat(reason.message())
-                        .contains(topics.in() + "-0 offset 1", "share.record.lock.duration.ms"));
-        processor.close();
-        start(settings(topics).on(topics.input(), topics.copy()));
-        awaitShareLagZero(topics);
-        assertThat(outputsAndDeadLetters(topics)).contains("0:0000", "0:0002");
     }
 }

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.errors.AuthenticationException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -100,17 +101,17 @@ abstract class ShareProcessorContract extends ShareContract {
     }
 
     @Test
-    void withoutADeadLetterTopicTheProcessorStopsAndReleasesTheOtherRecords() {
+    void wrongCredentialsStopTheProcessorAndReleaseTheOtherRecords() {
         Topics topics = shareTopics(1);
         feed(topics, 0, 10);
         RecordTransform<String, String> transform = (record, outputs) -> {
             if (record.offset() == 3) {
-                throw new IllegalArgumentException("poison");
+                throw new AuthenticationException("the password has expired");
             }
             topics.copy().transform(record, outputs);
         };
-        StopReason reason = awaitStop(startShare(topics, withLongTimeouts(withoutDeadLetters(topics)), transform));
-        assertThat(reason.kind()).isEqualTo(Kind.POISON_RECORD);
+        StopReason reason = awaitStop(startShare(topics, withLongTimeouts(settings(topics)), transform));
+        assertThat(reason.kind()).isEqualTo(Kind.CONFIGURATION);
 
         assertReleased(topics);
     }

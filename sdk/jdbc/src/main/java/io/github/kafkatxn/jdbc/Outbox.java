@@ -10,6 +10,7 @@ import java.util.Optional;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.serialization.Serdes;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -117,9 +118,10 @@ public final class Outbox implements AutoCloseable {
 
         private Builder(Database database, String bootstrapServers, String name) {
             this.database = Objects.requireNonNull(database, "database");
+            Topic<?, ?> positions = Topic.of(name, Serdes::String, Serdes::String);
             this.producer = ProducerSettings.builder()
                     .bootstrapServers(bootstrapServers)
-                    .transactionalId(OutboxSerializer.requireTopicName(name));
+                    .transactionalId(positions.name());
         }
 
         /**

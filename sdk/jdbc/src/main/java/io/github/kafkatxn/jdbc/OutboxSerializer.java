@@ -35,14 +35,6 @@ final class OutboxSerializer implements AutoCloseable {
                 .trim());
     }
 
-    static String requireTopicName(String name) {
-        if (!name.matches("[\\w.-]{1,249}")) {
-            throw new IllegalArgumentException(
-                    "the name '" + name + "' must have 1 to 249 letters, digits, '.', '_' and '-'");
-        }
-        return name;
-    }
-
     <K, V> byte[] serialize(Topic<K, V> topic, ProducerRecord<K, V> record) {
         String name = topic.name();
         if (!record.topic().equals(name)) {
@@ -52,7 +44,7 @@ final class OutboxSerializer implements AutoCloseable {
         Headers headers = RecordData.copy(record.headers());
         byte[] key;
         byte[] value;
-        var slot = topics.computeIfAbsent(requireTopicName(name), absent -> new AtomicReference<>());
+        var slot = topics.computeIfAbsent(name, absent -> new AtomicReference<>());
         synchronized (slot) {
             TopicSerdes<K, V> serdes = serdes(topic, slot);
             key = RecordData.serialize(serdes.key.serializer(), name, headers, record.key());

@@ -172,10 +172,11 @@ abstract class LifecycleContract {
                 .all()
                 .get();
         // A broker applies changes in order. When it knows this topic, it also knows the setting.
-        shop.create(shop.topic("later"));
+        shop.create(shop.topic("dead"));
         shop.application(shop.pay)
                 .withPropertyValues(
                         "kafka-txn.processors.payments.share-group=true",
+                        "kafka-txn.processors.payments.dead-letter-topic=" + shop.topic("dead"),
                         "kafka-txn.processors.payments.at-least-once=true",
                         "spring.kafka.consumer.auto-offset-reset=earliest")
                 .run(context -> {

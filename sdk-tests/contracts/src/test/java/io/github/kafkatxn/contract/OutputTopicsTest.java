@@ -1,0 +1,120 @@
+package io.github.kafkatxn.contract;
+
+import static io.github.kafkatxn.contract.ClusterProbe.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.TopicRecord;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.ProcessorBuilder;
+import io.github.kafkatxn.processor.Topic;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TransactionDescription;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The configuration of an output topic is unusual, or changes while a processor runs. */
+@WithKafka
+@Timeout(180)
+class OutputTopicsTest {
+    private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
+    private static final Topic<String, String> OUT = Topic.of("out", Serdes::String, Serdes::String);
+
+    @Test
+    void aTooLargeOutputBeforeATinyOneMakesADeadLetter(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("in:1", "dead:1");
+        try (Admin admin = admin(kafka);
+                var processor = builder(kafka)
+                        .instance("one")
+                        .deadLetterTopic("dead")
+                        .producerProperty("transaction.timeout.ms", 4_000)
+                        .on(IN, (input, outputs) -> {
+                            outputs.send(OUT, "k", "x".repeat(input.value().equals("large") ? 6_000 : 100));
+                            outputs.send(OUT, "k", null);
+                        })
+                        .build()) {
+            admin.createTopics(List.of(new NewTopic("out", 1, (short) 1).configs(Map.of("max.message.bytes", "5000"))))
+                    .all()
+                    .get();
+            List.of("first", "large", "last").forEach(value -> kafka.produce("in", null, value));
+            processor.start();
+            kafka.awaitLagZero("g");
+
+            assertThat(kafka.records("out")).hasSize(4);
+            assertThat(kafka.records("dead")).extracting(TopicRecord::value).containsExactly("large");
+            eventually("the configured transaction timeout")
+                    .pollInterval(Duration.ofMillis(10))
+                    .untilAsserted(() -> {
+                        kafka.produce("in", null, "next");
+                        assertThat(admin.describeTransactions(List.of("g/one/0/0", "g/one/0/1"))
+                                        .all()
+                                        .get()
+                                        .values())
+                                .extracting(TransactionDescription::transactionTimeoutMs)
+                                .containsOnly(4_000L);
+                    });
+        }
+    }
+
+    @Test
+    void aKeyMovesToANewPartitionOnlyOnce(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("in:1", "out:1");
+        try (Admin admin = admin(kafka);
+                var processor = builder(kafka)
+                        .on(IN, (input, outputs) -> outputs.send(OUT, "d", input.value()))
+                        .build()) {
+            processor.start();
+            for (int i = 10; i < 30; i++) {
+                if (i == 16) {
+                    admin.createPartitions(Map.of("out", NewPartitions.increaseTo(7)))
+                            .all()
+                            .get();
+                    // Only one of the two producers asks for the new metadata.
+                    kafka.faults().on(ApiKey.PRODUCE).topic("out").answerWith(Errors.NOT_LEADER_OR_FOLLOWER);
+                }
+                kafka.produce("in", null, Integer.toString(i));
+                kafka.awaitLagZero("g");
+            }
+        }
+
+        assertThat(kafka.records("out").stream()
+                        .sorted(Comparator.comparing(record -> String.valueOf(record.value())))
+                        .map(TopicRecord::partition))
+                .hasSize(20)
+                .isSorted();
+    }
+
+    @Test
+    void aSerializerPrefersThePropertiesOfTheProducers(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1");
+        kafka.produce("in", null, "text");
+        try (var processor = builder(kafka)
+                .consumerProperty("serializer.encoding", "UTF-16")
+                .producerProperty("serializer.encoding", "UTF-8")
+                .on(IN, (input, outputs) -> outputs.send(OUT, null, input.value()))
+                .build()) {
+            processor.start();
+            kafka.awaitLagZero("g");
+        }
+
+        assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("text");
+    }
+
+    private static ProcessorBuilder<ExactlyOnceProcessor> builder(ReferenceCluster kafka) {
+        return ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g");
+    }
+
+    private static Admin admin(ReferenceCluster kafka) {
+        return Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()));
+    }
+}
