@@ -97,6 +97,11 @@ class TopicRecordsTest {
         kafka.produce("in", null, "input");
         FaultRule marker =
                 kafka.faults().on(ApiKey.WRITE_TXN_MARKERS).topic("out").hold();
+        FutureTask<List<TopicRecord>> outputs = new FutureTask<>(() -> {
+            kafka.awaitLagZero("g");
+            return kafka.records("out");
+        });
+        Thread caller = new Thread(outputs);
         try (var producer = producer(kafka, Map.of("transactional.id", "t"))) {
             producer.initTransactions();
             producer.beginTransaction();
@@ -104,27 +109,50 @@ class TopicRecordsTest {
                     Map.of(new TopicPartition("in", 0), new OffsetAndMetadata(1)), new ConsumerGroupMetadata("g"));
             kafka.moveLeader(new TopicPartition("out", 0), 1 - kafka.leader(kafka.groupPartition("g")));
             producer.send(new ProducerRecord<>("out", "output")).get();
+            caller.start();
+            await().atMost(Duration.ofSeconds(60)).until(() -> isIn(caller, "timedWait"));
             producer.commitTransaction();
         }
         marker.awaitHit();
-        await().atMost(Duration.ofSeconds(60))
-                .until(() -> !kafka.state().offsets("g").isEmpty());
-        FutureTask<List<TopicRecord>> outputs = new FutureTask<>(() -> {
-            kafka.awaitLagZero("g");
-            return kafka.records("out");
-        });
-        Thread caller = new Thread(outputs);
 
-        caller.start();
-        await().atMost(Duration.ofSeconds(60)).until(() -> outputs.isDone() || waitsForItsNextCheck(caller));
+        await().atMost(Duration.ofSeconds(60)).until(() -> outputs.isDone() || isIn(caller, "awaitMarkers"));
         marker.release();
 
         assertThat(outputs.get()).extracting(TopicRecord::value).containsExactly("output");
     }
 
-    private static boolean waitsForItsNextCheck(Thread caller) {
+    @Test
+    void awaitLagZeroWaitsForTheMarkersOfTheInputs(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("a");
+        kafka.produce("a", null, "first");
+        commitAll(kafka, 1);
+        FaultRule marker =
+                kafka.faults().on(ApiKey.WRITE_TXN_MARKERS).topic("a").hold();
+        try (var producer = producer(kafka, Map.of("transactional.id", "t"))) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>("a", "second")).get();
+            producer.commitTransaction();
+        }
+        marker.awaitHit();
+        FutureTask<List<ClusterState.Offset>> offsets = new FutureTask<>(() -> {
+            kafka.awaitLagZero("g");
+            return List.copyOf(kafka.state().offsets("g").values());
+        });
+        Thread caller = new Thread(offsets);
+
+        caller.start();
+        await().atMost(Duration.ofSeconds(60)).until(() -> offsets.isDone() || isIn(caller, "timedWait"));
+        marker.release();
+        await().atMost(Duration.ofSeconds(60)).until(() -> !isIn(caller, "awaitMarkers"));
+        commitAll(kafka, 1);
+
+        assertThat(offsets.get().get(0).offset()).isGreaterThan(1);
+    }
+
+    private static boolean isIn(Thread caller, String method) {
         return Stream.of(caller.getStackTrace())
-                .anyMatch(frame -> frame.getMethodName().equals("timedWait"));
+                .anyMatch(frame -> frame.getMethodName().equals(method));
     }
 
     @Test
