@@ -3,9 +3,12 @@ package io.github.kafkatxn.processor;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,6 +20,7 @@ import org.slf4j.LoggerFactory;
 final class DatabasePartitions {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
+    private static final int TABLE_CHECK_SECONDS = 5;
 
     private final Lane lane;
     private final Map<PartitionQueue, DatabasePartition> partitions = new ConcurrentHashMap<>();
@@ -26,6 +30,30 @@ final class DatabasePartitions {
 
     DatabasePartitions(Lane lane) {
         this.lane = lane;
+    }
+
+    /**
+     * {@return a future that is done when the lane may start} Uses threads, because a wait for a connection has no
+     * limit.
+     */
+    CompletableFuture<?> checkTables() {
+        return CompletableFuture.allOf(lane.settings.routes.values().stream()
+                        .flatMap(route -> Stream.ofNullable(route.databaseTransform()))
+                        .map(transform -> CompletableFuture.runAsync(
+                                () -> checkTables(transform),
+                                task -> Lane.daemon("kafka-txn-table-check " + lane, task)))
+                        .toArray(CompletableFuture<?>[]::new))
+                .orTimeout(TABLE_CHECK_SECONDS, TimeUnit.SECONDS);
+    }
+
+    private void checkTables(DatabaseTransform<?, ?> transform) {
+        try {
+            transform.checkTables();
+        } catch (ConfigException e) {
+            lane.stop(StopReason.of(StopReason.Kind.CONFIGURATION, String.valueOf(e.getMessage())));
+        } catch (RuntimeException e) {
+            LOG.warn("{}: starting without a check of the database tables: {}", lane, e.toString());
+        }
     }
 
     synchronized DatabasePartition of(PartitionQueue queue) {

@@ -23,6 +23,12 @@ import org.jspecify.annotations.Nullable;
 public interface DatabaseTransform<K, V> {
 
     /**
+     * Checks that the tables for positions and outputs exist. Each lane calls this method once, on a separate thread,
+     * and delays its start by at most 5 seconds for it. Only a {@link ConfigException} stops the processor.
+     */
+    void checkTables();
+
+    /**
      * Begins a database transaction, and locks the position of a partition until the transaction ends.
      *
      * @param group the consumer group

@@ -134,6 +134,10 @@ final class Lane {
      * poll before, because it would keep partitions that it cannot process.
      */
     private boolean awaitStart() throws InterruptedException {
+        CompletableFuture<?> tables = databasePartitions.checkTables();
+        while (!tables.isDone() && !stop.isRequested()) {
+            stop.pause(CHECK_INTERVAL);
+        }
         while (!stop.isRequested()) {
             if (connected.await(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
                 TxnError error = hasThread() ? check.check() : noThread();
@@ -142,6 +146,7 @@ final class Lane {
                     notifyListeners(listener -> listener.onStarted(number, guarantee()));
                     return true;
                 }
+                notifyListeners(listener -> listener.onStartDelayed(number, error));
                 backoff.waitBeforeRetry(error);
             }
         }

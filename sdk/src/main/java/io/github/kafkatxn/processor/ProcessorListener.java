@@ -30,6 +30,15 @@ public interface ProcessorListener {
     }
 
     /**
+     * A lane has reached the brokers but cannot start, for example because a topic does not exist. The lane calls this
+     * method after each attempt.
+     *
+     * @param lane number of the lane
+     * @param error the reason
+     */
+    default void onStartDelayed(int lane, TxnError error) {}
+
+    /**
      * A lane has started to process records.
      *
      * @param lane number of the lane, from 0

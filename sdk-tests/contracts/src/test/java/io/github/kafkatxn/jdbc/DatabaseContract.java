@@ -233,7 +233,6 @@ abstract class DatabaseContract {
 
     @Test
     void missingTablesStopTheProcessor() throws Exception {
-        shop.order("a");
         assertThat(Shop.stopMessage(shop.start(shop.processor(shop.database.withTablePrefix("missing_"), shop::pay))))
                 .contains("missing_*", "createTables()", "kafka-txn.jdbc.create-tables");
     }

@@ -105,11 +105,14 @@ public final class Database {
     /** {@return the exception for a failed statement of this library, which is never the fault of a record} */
     RuntimeException failure(String action, Exception cause) {
         return SqlErrors.isMissingTable(cause)
-                ? new ConfigException(
-                        "Could not " + action + ". Create the tables " + tablePrefix + "* with Database.createTables()"
-                                + " (Spring Boot: kafka-txn.jdbc.create-tables=true),"
-                                + " and allow SELECT, INSERT, UPDATE and DELETE on them. The database says: "
-                                + cause.getMessage())
+                ? new ConfigException(missingTableMessage(action, cause))
                 : new DatabaseTransform.UnavailableException("Could not " + action + ": " + cause.getMessage(), cause);
+    }
+
+    String missingTableMessage(String action, Exception cause) {
+        return "Could not " + action + ". Create the tables " + tablePrefix + "* with Database.createTables()"
+                + " (Spring Boot: kafka-txn.jdbc.create-tables=true),"
+                + " and allow SELECT, INSERT, UPDATE and DELETE on them. The database says: "
+                + cause.getMessage();
     }
 }

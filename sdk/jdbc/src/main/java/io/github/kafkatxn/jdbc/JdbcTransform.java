@@ -89,6 +89,16 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
     }
 
     @Override
+    public void checkTables() {
+        try (JdbcTransaction transaction = connect()) {
+            new Sql(transaction.connection(), database.tablePrefix)
+                    .query("SELECT 1 FROM #positions, #outputs WHERE 1 = 0", row -> true);
+        } catch (SQLException e) {
+            throw database.failure("read the positions and outputs", e);
+        }
+    }
+
+    @Override
     public DatabaseTransaction<K, V> begin(String group, TopicIdPartition partition) {
         PartitionRows rows = new PartitionRows(group, partition);
         try {

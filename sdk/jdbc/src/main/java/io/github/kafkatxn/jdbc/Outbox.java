@@ -4,6 +4,7 @@ import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLSyntaxErrorException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -84,11 +85,21 @@ public final class Outbox implements AutoCloseable {
                     "Outbox.send needs a database transaction, but the connection is in auto-commit mode."
                             + " Call setAutoCommit(false), or use @Transactional");
         }
-        new Sql(connection, database.tablePrefix)
-                .update(
-                        "INSERT INTO #outbox (topic_name, content) VALUES (?, ?)",
-                        topic.name(),
-                        serializer.serialize(topic, record));
+        try {
+            new Sql(connection, database.tablePrefix)
+                    .update(
+                            "INSERT INTO #outbox (topic_name, content) VALUES (?, ?)",
+                            topic.name(),
+                            serializer.serialize(topic, record));
+        } catch (SQLException e) {
+            throw SqlErrors.isMissingTable(e)
+                    ? new SQLSyntaxErrorException(
+                            database.missingTableMessage("add a record to the outbox", e),
+                            e.getSQLState(),
+                            e.getErrorCode(),
+                            e)
+                    : e;
+        }
     }
 
     /**

@@ -2,9 +2,11 @@ package io.github.kafkatxn.spring;
 
 import io.github.kafkatxn.jdbc.Outbox;
 import io.github.kafkatxn.processor.Topic;
+import java.sql.SQLSyntaxErrorException;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
+import org.springframework.dao.InvalidDataAccessResourceUsageException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
@@ -56,7 +58,12 @@ public final class OutboxTemplate {
                     + " before the commit");
         }
         jdbc.execute((ConnectionCallback<Boolean>) connection -> {
-            outbox.send(connection, topic, record);
+            try {
+                outbox.send(connection, topic, record);
+            } catch (SQLSyntaxErrorException e) {
+                // JdbcTemplate would replace the message with "bad SQL grammar".
+                throw new InvalidDataAccessResourceUsageException(e.getMessage(), e);
+            }
             return true;
         });
     }

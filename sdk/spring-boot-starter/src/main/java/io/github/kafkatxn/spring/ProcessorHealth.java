@@ -26,6 +26,7 @@ final class ProcessorHealth implements HealthIndicator {
         Map<String, Object> details = new LinkedHashMap<>();
         details.put("state", status.state());
         details.put("stopReason", status.stopReason());
+        details.put("waitReason", status.waitReason());
         details.put("lag", status.lag());
         details.put("lastCommit", status.lastCommit());
         details.put("outage", status.outage());

@@ -11,17 +11,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param state the state
  * @param stopReason the kind and message of the {@code StopReason} if the processor has failed, otherwise null
+ * @param waitReason why the processor has not started although it has reached the brokers, or null
  * @param lag the number of uncommitted offsets, updated every few seconds; null if the processor does not run or uses a
  *     share group
  * @param lastCommit when the processor last committed an input record, or null
  * @param outage the oldest current outage of another system, or null
  * @param positions the offset of the first record that is not committed, by partition, such as {@code orders-0}; empty
  *     for a share group
- * @param preflight the problems that the preflight check found before the start
+ * @param preflight the problems that the preflight check found before the start. A failed connection is listed only
+ *     until the processor reaches the brokers
  */
 public record ProcessorStatus(
         State state,
         @Nullable String stopReason,
+        @Nullable String waitReason,
         @Nullable Long lag,
         @Nullable Instant lastCommit,
         @Nullable Outage outage,
@@ -46,7 +49,7 @@ public record ProcessorStatus(
      * An outage of a system that a transform needs.
      *
      * @param since when it started
-     * @param cause class and message of its first exception
+     * @param cause class and message of its first exception, and of the root cause
      */
     public record Outage(Instant since, String cause) {}
 }

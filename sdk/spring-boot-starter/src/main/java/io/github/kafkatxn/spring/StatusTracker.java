@@ -1,5 +1,6 @@
 package io.github.kafkatxn.spring;
 
+import io.github.kafkatxn.internal.preflight.Preflight;
 import io.github.kafkatxn.processor.Guarantee;
 import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.StopReason;
@@ -13,6 +14,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +26,7 @@ final class StatusTracker implements ProcessorListener {
     private List<PreflightProblem> preflight = List.of();
     private @Nullable Instant lastCommit;
     private @Nullable StopReason failure;
+    private @Nullable String waitReason;
     private boolean started;
     private boolean paused;
     private boolean stopRequested;
@@ -45,6 +49,7 @@ final class StatusTracker implements ProcessorListener {
         return new ProcessorStatus(
                 state(),
                 failure == null ? null : failure.toString(),
+                started || ended ? null : waitReason,
                 ended ? null : lags.values().stream().reduce(Long::sum).orElse(null),
                 lastCommit,
                 outages.values().stream()
@@ -70,6 +75,19 @@ final class StatusTracker implements ProcessorListener {
     @Override
     public synchronized void onStarted(int lane, Guarantee guarantee) {
         started = true;
+        removeConnectionProblem();
+    }
+
+    @Override
+    public synchronized void onStartDelayed(int lane, TxnError error) {
+        waitReason = describe(error.cause());
+        removeConnectionProblem();
+    }
+
+    private void removeConnectionProblem() {
+        preflight = preflight.stream()
+                .filter(problem -> !problem.message().startsWith(Preflight.CLUSTER_NOT_CHECKED))
+                .toList();
     }
 
     @Override
@@ -96,11 +114,22 @@ final class StatusTracker implements ProcessorListener {
 
     @Override
     public synchronized void onOutageStarted(int lane, Throwable cause) {
-        outages.put(lane, new Outage(Instant.now(), cause.toString()));
+        outages.put(lane, new Outage(Instant.now(), describe(cause)));
     }
 
     @Override
     public synchronized void onOutageEnded(int lane, Duration duration) {
         outages.remove(lane);
+    }
+
+    private static String describe(Throwable thrown) {
+        // The limit ends a cycle of causes.
+        Throwable root = Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
+                .limit(20)
+                .reduce(thrown, (outer, inner) -> inner);
+        String text = thrown.toString();
+        return text.contains(Objects.requireNonNullElse(root.getMessage(), root.toString()))
+                ? text
+                : text + "; root cause: " + root;
     }
 }

@@ -17,6 +17,31 @@ class BrokerHealthTest {
 
     @Test
     @WithKafka
+    void healthNamesTheMissingTopicWhenTheBrokersAreBack(ReferenceCluster kafka) {
+        var application = application(kafka, PAY)
+                .withPropertyValues(
+                        "kafka-txn.processors.payments.dead-letter-topic=late",
+                        "kafka-txn.processors.payments.preflight-timeout=100ms");
+        Set<Integer> nodes = Set.copyOf(kafka.runningNodes());
+        nodes.forEach(kafka::stopNode);
+
+        application.run(context -> {
+            assertThat(health(context).toString()).contains("Cannot check the cluster");
+
+            nodes.forEach(kafka::startNode);
+
+            eventually()
+                    .untilAsserted(() -> assertThat(health(context).toString())
+                            .contains("STARTING", "topic late does not exist")
+                            .doesNotContain("Cannot check the cluster"));
+            kafka.createTopics("late");
+            eventually().until(() -> health(context).getStatus(), Status.UP::equals);
+            assertThat(health(context).getDetails()).doesNotContainKey("waitReason");
+        });
+    }
+
+    @Test
+    @WithKafka
     void healthIsDownWhileNoBrokerAnswers(ReferenceCluster kafka) {
         application(kafka, PAY)
                 .withPropertyValues("kafka-txn.processors.payments.auto-startup=false")

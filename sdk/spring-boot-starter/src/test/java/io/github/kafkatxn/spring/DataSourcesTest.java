@@ -1,5 +1,6 @@
 package io.github.kafkatxn.spring;
 
+import static io.github.kafkatxn.spring.TestApplications.awaitState;
 import static io.github.kafkatxn.spring.TestApplications.eventually;
 import static io.github.kafkatxn.spring.TestApplications.payments;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,8 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.jdbc.JdbcTransform;
 import io.github.kafkatxn.spring.ProcessorStatus.State;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
@@ -21,6 +25,7 @@ import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerA
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
@@ -105,6 +110,43 @@ class DataSourcesTest {
                     book(first);
                 }),
                 first);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"kafka_txn_positions", "kafka_txn_outputs"})
+    void aMissingTableStopsTheProcessorWithoutARecord(String table) {
+        new JdbcTemplate(first).execute("DROP TABLE " + table);
+
+        booksWith(first, first, first).run(context -> {
+            awaitState(context, State.FAILED);
+            assertThat(payments(context).status().stopReason()).contains(table, "kafka-txn.jdbc.create-tables");
+        });
+    }
+
+    @Test
+    void anUnavailableDatabaseDoesNotPreventTheStart() {
+        DataSource absent = new DriverManagerDataSource("jdbc:h2:mem:absent;IFEXISTS=TRUE");
+
+        booksWith(absent, absent, absent).run(context -> awaitState(context, State.RUNNING));
+    }
+
+    @Test
+    void aDatabaseThatAnswersAfterTheStartStillReportsItsMissingTable() {
+        new JdbcTemplate(first).execute("DROP TABLE kafka_txn_positions");
+        CompletableFuture<Boolean> answer = new CompletableFuture<>();
+        DataSource slow = new DelegatingDataSource(first) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                answer.join();
+                return super.getConnection();
+            }
+        };
+
+        booksWith(slow, slow, slow).run(context -> {
+            awaitState(context, State.RUNNING);
+            answer.complete(true);
+            awaitState(context, State.FAILED);
+        });
     }
 
     private DataSource wrap(String kind) {

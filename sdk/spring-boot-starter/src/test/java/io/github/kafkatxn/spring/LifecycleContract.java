@@ -110,7 +110,8 @@ abstract class LifecycleContract {
     @Test
     void healthShowsAnOutageAndStaysUp() {
         AtomicBoolean broken = new AtomicBoolean(true);
-        shop.application(failsWhile(broken, new IllegalStateException("the bank is closed")))
+        shop.application(
+                        failsWhile(broken, new IllegalStateException("the bank is closed", new Exception("a holiday"))))
                 .withPropertyValues("kafka-txn.processors.payments.outage-exceptions=java.lang.IllegalStateException")
                 .run(context -> {
                     shop.produce(shop.orders, "1");
@@ -118,7 +119,7 @@ abstract class LifecycleContract {
                             .untilAsserted(() -> assertThat(
                                             health(context).getDetails().get("outage"))
                                     .asString()
-                                    .contains("the bank is closed"));
+                                    .contains("the bank is closed", "a holiday"));
                     assertThat(health(context).getStatus()).isEqualTo(Status.UP);
 
                     // The pause must not lose the record that waits for its next attempt.

@@ -163,6 +163,14 @@ class OutboxTest {
                 .hasMessageContaining("set kafka-txn.outbox.name"));
     }
 
+    @Test
+    void aSendWithoutTheTableSaysHowToCreateIt() {
+        application
+                .withPropertyValues("kafka-txn.jdbc.create-tables=false")
+                .run(context -> assertThatThrownBy(() -> send(context, shop.orders, "1"))
+                        .hasMessageContainingAll("kafka_txn_outbox", "createTables()", "kafka-txn.jdbc.create-tables"));
+    }
+
     private static void send(ApplicationContext context, Topic<String, String> topic, String value) {
         inNewTransaction(context, () -> context.getBean(OutboxTemplate.class).send(topic, "a", value));
     }

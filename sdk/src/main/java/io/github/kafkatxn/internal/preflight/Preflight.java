@@ -40,6 +40,8 @@ import org.jspecify.annotations.Nullable;
 
 /** One run of the preflight check. It continues after each problem, so that a person can fix all of them at once. */
 public final class Preflight {
+    /** Begins the message of the only problem if the first request to the brokers has failed. */
+    public static final String CLUSTER_NOT_CHECKED = "Cannot check the cluster at ";
 
     /**
      * The resources that a processor uses.
@@ -79,8 +81,8 @@ public final class Preflight {
             // If a client cannot be created, only the cause of its exception says why.
             return List.of(new PreflightProblem(
                     e instanceof RetriableException ? Severity.WARNING : Severity.ERROR,
-                    "Cannot check the cluster at " + adminProperties.get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG)
-                            + ": " + Objects.requireNonNullElse(e.getCause(), e)));
+                    CLUSTER_NOT_CHECKED + adminProperties.get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG) + ": "
+                            + Objects.requireNonNullElse(e.getCause(), e)));
         }
     }
 
