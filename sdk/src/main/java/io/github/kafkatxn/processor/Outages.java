@@ -1,16 +1,6 @@
 package io.github.kafkatxn.processor;
 
-import java.io.IOException;
-import java.net.SocketException;
-import java.net.SocketTimeoutException;
-import java.net.UnknownHostException;
-import java.net.http.HttpTimeoutException;
-import java.sql.SQLException;
-import java.sql.SQLNonTransientConnectionException;
-import java.sql.SQLRecoverableException;
-import java.sql.SQLTransientException;
-import java.util.List;
-import javax.net.ssl.SSLException;
+import io.github.kafkatxn.internal.client.OutageExceptions;
 import org.apache.kafka.common.errors.DisconnectException;
 import org.apache.kafka.common.errors.ThrottlingQuotaExceededException;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -20,23 +10,6 @@ import org.apache.kafka.common.errors.TimeoutException;
  * {@link ProcessorBuilder#outage}.
  */
 public final class Outages {
-    /**
-     * Classes of SQL states: connection errors, rolled back transactions (deadlocks), too few resources, a server that
-     * shuts down or starts, and a statement timeout. PostgreSQL's driver reports them with a plain
-     * {@link SQLException}.
-     */
-    private static final List<String> SQL_STATES = List.of("08", "40", "53", "57P", "57014");
-
-    /**
-     * Classes of SQL states that a record's data causes: truncation, a view's check option, and SIGNAL. They are not
-     * outages, although MariaDB's driver reports them as transient.
-     */
-    private static final List<String> DATA_STATES = List.of("01", "44", "45");
-
-    /** The packages of the JDK's client, OkHttp and the Apache clients 4 and 5. */
-    private static final List<String> HTTP_CLIENTS =
-            List.of("jdk.internal.net.http.", "okhttp3.", "org.apache.http.", "org.apache.hc.");
-
     private Outages() {}
 
     /**
@@ -52,48 +25,6 @@ public final class Outages {
      * @return whether to wait for the other system
      */
     public static boolean isOutage(Throwable exception) {
-        return exception instanceof SocketException
-                || exception instanceof SocketTimeoutException
-                || exception instanceof HttpTimeoutException
-                || exception instanceof SSLException
-                || exception instanceof UnknownHostException
-                || exception instanceof TimeoutException
-                || exception instanceof DisconnectException
-                || exception instanceof ThrottlingQuotaExceededException
-                || (exception instanceof SQLTransientException temporary && !hasState(temporary, DATA_STATES))
-                || exception instanceof SQLNonTransientConnectionException
-                || exception instanceof SQLRecoverableException
-                || isOfSchemaRegistry(exception)
-                || (exception instanceof IOException && isOfHttpClient(exception))
-                || (exception instanceof SQLException sql && hasState(sql, SQL_STATES));
-    }
-
-    /**
-     * If a proxy accepts a connection and closes it, an HTTP client throws a plain IOException. A deserializer can
-     * throw one, too, so this method checks which class has thrown the exception.
-     */
-    private static boolean isOfHttpClient(Throwable exception) {
-        StackTraceElement[] trace = exception.getStackTrace();
-        // A response with an error status, or a response that the application cannot read, is no outage.
-        boolean isResponse = exception.getClass().getSimpleName().equals("HttpResponseException")
-                || exception.getCause() instanceof RuntimeException;
-        return !isResponse && trace.length > 0 && HTTP_CLIENTS.stream().anyMatch(trace[0].getClassName()::startsWith);
-    }
-
-    /** Uses reflection, because the client of Confluent's schema registry is not a dependency. */
-    private static boolean isOfSchemaRegistry(Throwable exception) {
-        try {
-            return exception.getClass().getSimpleName().equals("RestClientException")
-                    && exception.getClass().getMethod("getStatus").invoke(exception) instanceof Integer status
-                    && (status == 401 || status == 408 || status == 429 || status >= 500);
-        } catch (ReflectiveOperationException e) {
-            // Other libraries have an exception with the same name.
-            return false;
-        }
-    }
-
-    private static boolean hasState(SQLException exception, List<String> prefixes) {
-        String state = exception.getSQLState();
-        return state != null && prefixes.stream().anyMatch(state::startsWith);
+        return OutageExceptions.isOutage(exception);
     }
 }

@@ -2,6 +2,8 @@ package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.RecordData;
 import java.util.Map;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
@@ -24,16 +26,32 @@ final class CheckedSerializer<T> implements Serializer<T> {
 
     @Override
     public byte @Nullable [] serialize(String topic, @Nullable T data) {
-        return RecordData.requireBytes(delegate, topic, data, delegate.serialize(topic, data));
+        try {
+            return RecordData.requireBytes(delegate, topic, data, delegate.serialize(topic, data));
+        } catch (Exception e) {
+            throw classifiable(topic, e);
+        }
     }
 
     @Override
     public byte @Nullable [] serialize(String topic, Headers headers, @Nullable T data) {
-        return RecordData.requireBytes(delegate, topic, data, delegate.serialize(topic, headers, data));
+        try {
+            return RecordData.requireBytes(delegate, topic, data, delegate.serialize(topic, headers, data));
+        } catch (Exception e) {
+            throw classifiable(topic, e);
+        }
     }
 
     @Override
     public void close() {
         delegate.close();
+    }
+
+    /** The action for an unknown exception is to replay the record, but the serializer would then fail again. */
+    private KafkaException classifiable(String topic, Exception thrown) {
+        return thrown instanceof KafkaException specific && !ProducerCore.isPlainKafkaException(thrown)
+                ? specific
+                : new SerializationException(
+                        delegate.getClass().getName() + " cannot serialize a record for the topic " + topic, thrown);
     }
 }

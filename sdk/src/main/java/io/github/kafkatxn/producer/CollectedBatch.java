@@ -16,15 +16,15 @@ final class CollectedBatch<K, V> implements TransactionPool.Batch<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionPool.class);
 
     private final Thread owner = Thread.currentThread();
-    private final Serializer<K> keySerializer;
-    private final Serializer<V> valueSerializer;
+    private final Serializer<? super K> keySerializer;
+    private final Serializer<? super V> valueSerializer;
     private final List<ProducerRecord<byte[], byte[]>> records = new ArrayList<>();
     private volatile boolean ended;
 
     /** Why a record is missing, even if the code catches the exception. */
     private volatile @Nullable Throwable failure;
 
-    CollectedBatch(Serializer<K> keySerializer, Serializer<V> valueSerializer) {
+    CollectedBatch(Serializer<? super K> keySerializer, Serializer<? super V> valueSerializer) {
         this.keySerializer = keySerializer;
         this.valueSerializer = valueSerializer;
     }

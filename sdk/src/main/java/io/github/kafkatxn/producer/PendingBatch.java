@@ -29,6 +29,9 @@ final class PendingBatch {
     /** Why the last attempt was not committed, or why no producer is ready. */
     private @Nullable TxnError lastFailure;
 
+    /** The settings of the last producer that has tried to send this batch; null before the first attempt. */
+    private @Nullable ProducerSettings sender;
+
     private int turns;
     private boolean sending;
 
@@ -94,11 +97,12 @@ final class PendingBatch {
     private String progress() {
         return committing != null
                 ? "a producer waited for the transaction coordinator"
-                : "a producer was sending the records. Check that the topics " + topics() + " exist and are available";
+                : "a producer was sending the records to the topics " + topics();
     }
 
     /** A producer begins an attempt. */
-    synchronized void startSending() {
+    synchronized void startSending(ProducerSettings settings) {
+        sender = settings;
         sending = true;
     }
 
@@ -177,6 +181,8 @@ final class PendingBatch {
     private BatchResult notCommitted(Throwable why) {
         TxnError earlier = lastFailure;
         boolean canRepeat = !(why instanceof IllegalStateException || why instanceof InterruptedException);
+        String last = earlier == null ? "" : " Last failure: " + earlier.description();
+        String advice = sender != null && canRepeat ? TimeoutAdvice.ofDelivery(sender) : "";
         return new BatchResult.NotCommitted(new TxnError(
                 earlier == null ? Operation.SEND : earlier.operation(),
                 canRepeat ? ErrorCategory.RETRIABLE : ErrorCategory.APPLICATION_RECOVERABLE,
@@ -185,18 +191,18 @@ final class PendingBatch {
                 Map.of(),
                 false,
                 false,
-                "The records are not committed: " + describe(why) + "."
-                        + (earlier == null ? "" : " Last failure: " + earlier.description())
-                        + " Next: " + nextStep(why)));
+                "The records are not committed: " + describe(why) + "." + last
+                        + (last.contains(advice) ? "" : " " + advice) + " Next: " + nextStep(why)));
     }
 
-    private static String nextStep(Throwable why) {
+    private String nextStep(Throwable why) {
         if (why instanceof IllegalStateException) {
             return "send the batch with another pool.";
         }
         return why instanceof InterruptedException
                 ? "end this thread, or clear the interrupt flag before you repeat the call."
-                : "make the same call again; if this happens often, read the log of the pool, or increase the timeout.";
+                : "make the same call again; if this happens often, " + (sender == null ? "" : "check these causes, ")
+                        + "read the log of the pool, or increase the timeout of run().";
     }
 
     private static String describe(Throwable why) {

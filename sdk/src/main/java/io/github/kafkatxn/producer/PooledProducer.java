@@ -146,7 +146,7 @@ final class PooledProducer extends Thread {
      */
     private boolean commit(PendingBatch batch) {
         long start = System.nanoTime();
-        batch.startSending();
+        batch.startSending(settings);
         UnknownPartition unknown;
         try {
             unknown = UnknownPartition.find(producer, batch.records);

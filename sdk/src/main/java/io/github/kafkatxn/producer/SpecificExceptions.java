@@ -1,8 +1,6 @@
 package io.github.kafkatxn.producer;
 
-import java.net.SocketException;
-import java.net.SocketTimeoutException;
-import java.net.UnknownHostException;
+import io.github.kafkatxn.internal.client.OutageExceptions;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -56,15 +54,14 @@ final class SpecificExceptions {
 
     /**
      * {@return a temporary error if a serializer could not reach another system, otherwise the failure itself}
-     * Serializers throw the same exception for an invalid record and for an unavailable schema registry.
+     * Serializers throw the same exception for an invalid record and for an unavailable schema registry. An interrupted
+     * wait is not the fault of the record either.
      */
     static Throwable ofSerializer(Throwable failure) {
         boolean unreachable = failure instanceof SerializationException
                 && Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                         .limit(MAX_CAUSES)
-                        .anyMatch(cause -> cause instanceof SocketException
-                                || cause instanceof SocketTimeoutException
-                                || cause instanceof UnknownHostException);
+                        .anyMatch(cause -> OutageExceptions.isOutage(cause) || cause instanceof InterruptedException);
         return unreachable ? new DisconnectException("the serializer cannot reach another system", failure) : failure;
     }
 

@@ -14,6 +14,7 @@ import io.github.kafkatxn.share.ShareGroupMetadata;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -275,10 +276,27 @@ public final class Transaction<K, V> {
         return core.settings.transactionalId();
     }
 
-    /** Records a failure; the first one counts. */
+    /** Records a failure. The first one counts, but the error of an invalid record replaces that of its neighbour. */
     TxnError fail(TxnError error) {
-        TxnError first = failure.compareAndExchange(null, error);
-        return first == null ? error : first;
+        TxnError explained = withAge(error);
+        boolean ofInvalidRecord = error.recordLevel() && !isOfNeighbour(error);
+        return Objects.requireNonNull(failure.updateAndGet(
+                first -> first == null || (ofInvalidRecord && isOfNeighbour(first)) ? explained : first));
+    }
+
+    /** Any thread may call this. */
+    TxnError withAge(TxnError error) {
+        return TimeoutAdvice.withAge(error, Duration.ofNanos(System.nanoTime() - startNanos), core.settings);
+    }
+
+    /** {@return whether a good record has failed because its batch contains an invalid one} */
+    private static boolean isOfNeighbour(TxnError error) {
+        return error.recordLevel() && ProducerCore.isPlainKafkaException(error.cause());
+    }
+
+    private boolean hasFinalFailure() {
+        TxnError first = failure.get();
+        return first != null && !isOfNeighbour(first);
     }
 
     private Future<RecordMetadata> rejected(
@@ -291,8 +309,12 @@ public final class Transaction<K, V> {
     }
 
     void observe(RecordMetadata metadata, @Nullable Exception exception) {
-        if (exception != null && failure.get() == null) {
+        if (exception != null && !hasFinalFailure()) {
             TxnError error = core.failure(Operation.SEND, exception, Condition.USABLE);
+            // A record without a partition has not reached the buffer, so a serializer may have thrown the exception.
+            if (exception instanceof TimeoutException && metadata.partition() != RecordMetadata.UNKNOWN_PARTITION) {
+                error = error.withDetail(TimeoutAdvice.ofDelivery(core.settings));
+            }
             // Many exceptions do not say in which topic a person must change something.
             boolean unnamed = error.action() == Action.STOP && !error.message().contains(metadata.topic());
             fail(unnamed ? error.withDetail("The record belongs to the topic " + metadata.topic() + ".") : error);
@@ -330,7 +352,7 @@ public final class Transaction<K, V> {
     /** Waits until everything sent so far is delivered or has failed. */
     @Nullable
     TxnError flush(Deadline deadline) {
-        if (!flushed && failure.get() == null) {
+        if (!flushed && !hasFinalFailure()) {
             RuntimeException late = core.calls.once(Operation.SEND, deadline, core.client::flush);
             if (late != null) {
                 return notDelivered(late, deadline);
@@ -344,7 +366,8 @@ public final class Transaction<K, V> {
         String what = late instanceof TimeoutException
                 ? "records were not delivered within " + deadline.limit().toMillis() + " ms"
                 : "flush failed";
-        return fail(core.failure(Operation.SEND, new TimeoutException(what, late), Condition.USABLE));
+        return fail(core.failure(Operation.SEND, new TimeoutException(what, late), Condition.USABLE)
+                .withDetail(TimeoutAdvice.ofDelivery(core.settings)));
     }
 
     TransactionStats stats() {

@@ -180,7 +180,8 @@ final class TransactionEnd<K, V> {
         return TxnResult.success(stats);
     }
 
-    private TxnResult<TransactionStats> dead(TxnError error) {
+    private TxnResult<TransactionStats> dead(TxnError failure) {
+        TxnError error = transaction.withAge(failure);
         TransactionStats stats = transaction.stats();
         LOG.warn("{}: {}", transaction.transactionalId(), error.description());
         if (core.release(transaction)) {

@@ -83,13 +83,15 @@ public final class TransactionPool<K, V> implements AutoCloseable {
     private final BatchQueue queue;
     private final List<PooledProducer> producers;
     private final Duration closeTimeout;
-    private final Serializer<K> keySerializer;
-    private final Serializer<V> valueSerializer;
+    private final Serializer<? super K> keySerializer;
+    private final Serializer<? super V> valueSerializer;
     private int running;
     private boolean closed;
 
     private TransactionPool(
-            List<ProducerSettings> settings, Serializer<K> keySerializer, Serializer<V> valueSerializer) {
+            List<ProducerSettings> settings,
+            Serializer<? super K> keySerializer,
+            Serializer<? super V> valueSerializer) {
         this.closeTimeout = settings.get(0).closeTimeout();
         this.keySerializer = keySerializer;
         this.valueSerializer = valueSerializer;
@@ -134,10 +136,10 @@ public final class TransactionPool<K, V> implements AutoCloseable {
         List<ProducerSettings> all = IntStream.range(0, producers)
                 .mapToObj(number -> settings.forPool(instance, number))
                 .toList();
-        CheckedSerializer<K> key = new CheckedSerializer<>(keySerializer.get());
-        CheckedSerializer<V> value = null;
+        Serializer<? super K> key = keySerializer.get();
+        Serializer<? super V> value = null;
         try {
-            value = new CheckedSerializer<>(valueSerializer.get());
+            value = valueSerializer.get();
             key.configure(settings.properties(), true);
             value.configure(settings.properties(), false);
             TransactionPool<K, V> pool = new TransactionPool<>(all, key, value);

@@ -186,6 +186,7 @@ abstract class CommitContract extends ProducerContract {
         TxnError error = error(transaction.commit());
 
         assertThat(error.action()).isIn(Action.RECREATE, Action.ABORT_AND_REPLAY);
+        assertThat(error.message()).contains("The transaction began", "transaction.timeout.ms=");
         assertThat(probe().committedValues(out)).isEmpty();
         assertCanCommit(recover(producer, transaction, error));
     }

@@ -97,6 +97,7 @@ abstract class FencingContract extends ProducerContract {
         TxnError error = error(transaction.commit());
 
         assertThat(error.action()).isIn(Action.ABORT_AND_REPLAY, Action.RECREATE);
+        assertThat(error.message()).contains("The transaction began", "transaction.timeout.ms=");
         TransactionalProducer<String, String> next = recover(producer, transaction, error);
         assertThat(probe().committedValues(out)).isEmpty();
         assertCanCommit(next);
@@ -113,6 +114,7 @@ abstract class FencingContract extends ProducerContract {
 
         TxnError error = error(transaction.sendOffsetsToTransaction(
                 Map.of(in, new OffsetAndMetadata(1)), groupMetadata(group, -1, "")));
+        assertThat(error.message()).contains("The transaction began", "transaction.timeout.ms=");
         TransactionalProducer<String, String> next = recover(producer, transaction, error);
 
         assertThat(probe().committedValues(out)).isEmpty();

@@ -117,6 +117,26 @@ class PoolResultsTest extends ProducerContract {
     }
 
     @Test
+    void aBatchThatIsNotDeliveredNamesThePossibleCauses() {
+        String out = topic("out");
+        try (TransactionPool<String, String> pool = pool(defaults(), 1)) {
+            assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
+            FaultRule held =
+                    target.cluster().faults().on(ApiKey.PRODUCE).everyTime().holdAnswer();
+
+            String message = eventually("a call that ends while a producer sends")
+                    .until(
+                            () -> send(pool, Duration.ofMillis(300), out, "b").toString(),
+                            result -> held.hits() > 0 && result.contains("was sending"));
+
+            held.remove();
+            assertThat(message)
+                    .contains(out, "bootstrap.servers=", "request.timeout.ms=3750")
+                    .containsOnlyOnce("max.message.bytes");
+        }
+    }
+
+    @Test
     void theNextStepIsNotToAbort() {
         String out = topic("out");
         try (TransactionPool<String, String> pool = pool(defaults(), 1)) {

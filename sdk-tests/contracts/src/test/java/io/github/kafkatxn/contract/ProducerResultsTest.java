@@ -14,13 +14,17 @@ import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import io.github.resilience4j.retry.RetryConfig;
 import java.net.ConnectException;
+import java.net.http.HttpTimeoutException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLHandshakeException;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.serialization.Serdes;
@@ -83,21 +87,19 @@ class ProducerResultsTest extends ProducerContract {
 
     @Test
     void anUnavailableSchemaRegistryIsNotTheFaultOfTheRecord() {
-        Serializer<String> registry = (topic, data) -> {
-            throw new SerializationException("cannot register the schema", new ConnectException());
-        };
-        try (TransactionalProducer<String, String> producer =
-                TransactionalProducer.create(defaults().build(), StringSerializer::new, () -> registry)) {
-            Transaction<String, String> transaction =
-                    producer.init().orElseThrow().beginTransaction().orElseThrow();
-            assertThat(transaction.send(new ProducerRecord<>(topic("out"), "a")))
-                    .isDone();
+        assertThat(errorsOfSerializer(
+                        new SerializationException("cannot register the schema", new ConnectException()),
+                        new SerializationException(new SSLHandshakeException("closed")),
+                        new IllegalArgumentException(new HttpTimeoutException("no response")),
+                        new RuntimeException(new InterruptedException())))
+                .allMatch(error -> !error.recordLevel() && error.action() == Action.ABORT_AND_REPLAY);
+    }
 
-            TxnError error = transaction.commit().error().orElseThrow();
-
-            assertThat(error.recordLevel()).isFalse();
-            assertThat(error.action()).isEqualTo(Action.ABORT_AND_REPLAY);
-        }
+    @Test
+    void aRecordIsNotReplayedIfItsSerializerFailsWithoutAnOutage() {
+        assertThat(errorsOfSerializer(new RuntimeException("no JSON"), new KafkaException("no JSON")))
+                .allMatch(error -> error.recordLevel() && error.action() == Action.STOP)
+                .allMatch(error -> error.message().contains("no JSON"));
     }
 
     @Test
@@ -130,6 +132,27 @@ class ProducerResultsTest extends ProducerContract {
             assertThat(log.lines("lingr.ms")).singleElement().asString().contains("linger.ms");
             assertThat(log.lines("max.pol.records")).singleElement().asString().contains("max.poll.records");
         }
+    }
+
+    private List<TxnError> errorsOfSerializer(RuntimeException... exceptions) {
+        String out = topic("out");
+        List<TxnError> errors = new ArrayList<>();
+        Serializer<RuntimeException> throwing = (topic, exception) -> {
+            throw exception;
+        };
+        try (TransactionalProducer<String, RuntimeException> producer =
+                TransactionalProducer.create(defaults().build(), StringSerializer::new, () -> throwing)) {
+            producer.init().orElseThrow();
+            for (RuntimeException exception : exceptions) {
+                Transaction<String, RuntimeException> transaction =
+                        producer.beginTransaction().orElseThrow();
+                assertThat(transaction.send(new ProducerRecord<>(out, exception)))
+                        .isDone();
+                errors.add(transaction.commit().error().orElseThrow());
+                transaction.abort().orElseThrow();
+            }
+        }
+        return errors;
     }
 
     private static Transaction<String, String> withRecord(

@@ -67,6 +67,27 @@ abstract class RecordContract extends ProducerContract {
         assertCanCommit(producer);
     }
 
+    /** The broker rejects the whole batch, and KafkaProducer first reports the good record. */
+    @Test
+    void theErrorIsThatOfTheInvalidRecordOfABatch() {
+        String out = unique("out");
+        ClusterProbe.get(probe().admin()
+                .createTopics(List.of(new NewTopic(out, 1, (short) 1).configs(Map.of("cleanup.policy", "compact"))))
+                .all());
+        probe().awaitLeaders(out, 1);
+        Transaction<String, String> transaction = ready(settings().property("linger.ms", 2_000))
+                .beginTransaction()
+                .orElseThrow();
+        var sent = List.of(
+                transaction.send(new ProducerRecord<>(out, "key", "good")),
+                transaction.send(new ProducerRecord<>(out, "no key")));
+
+        TxnError error = error(transaction.commit());
+
+        assertThat(failure(sent.get(1))).contains(error.cause());
+        assertThat(error.message()).contains("cleanup.policy=compact");
+    }
+
     /** KafkaProducer closes the headers of a record when it sends it. */
     @Test
     void theSameRecordCanBeSentAgainAfterAnAbort() {
@@ -161,6 +182,7 @@ abstract class RecordContract extends ProducerContract {
         TxnError error = error(transaction.commit());
 
         assertThat(error.action()).isEqualTo(Action.ABORT_AND_REPLAY);
+        assertThat(error.message()).contains("request.timeout.ms=", "max.message.bytes");
         TransactionalProducer<String, String> next = recover(producer, transaction, error);
         assertThat(failure(sent)).isPresent();
         assertThat(probe().committedValues(out)).isEmpty();

@@ -1,0 +1,34 @@
+package io.github.kafkatxn.producer;
+
+import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.TxnError;
+import java.time.Duration;
+import org.apache.kafka.clients.producer.ProducerConfig;
+
+/** Names the settings behind a timeout, because the exceptions of KafkaProducer do not. */
+final class TimeoutAdvice {
+    private TimeoutAdvice() {}
+
+    /** {@return the error, with the age of the transaction if the transaction timeout can be the cause} */
+    static TxnError withAge(TxnError error, Duration age, ProducerSettings settings) {
+        // After the timeout, the exception depends on the call and on the transaction version.
+        return error.action() != Action.STOP && age.compareTo(settings.transactionTimeout()) >= 0
+                ? error.withDetail("The transaction began " + age.toMillis()
+                        + " ms ago, and the broker aborts a transaction that is still open after"
+                        + " transaction.timeout.ms="
+                        + settings.transactionTimeout().toMillis() + ".")
+                : error;
+    }
+
+    /**
+     * {@return the possible causes if records are not delivered in time} If a record is too large for its topic and
+     * shares a batch with a tiny record, KafkaProducer splits the batch again and again, and reports only a timeout.
+     */
+    static String ofDelivery(ProducerSettings settings) {
+        return "Check that the brokers (bootstrap.servers="
+                + settings.properties().get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG)
+                + ") are running and respond within request.timeout.ms="
+                + settings.properties().get(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
+                + ". Check that the topics exist, and that no record is larger than max.message.bytes of its topic.";
+    }
+}
