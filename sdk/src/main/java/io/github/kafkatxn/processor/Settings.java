@@ -187,11 +187,6 @@ final class Settings {
         Object reset = consumer.remove(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG);
         Map<String, Object> parsed = parse(consumer);
         Duration maxPollInterval = Duration.ofMillis(number(parsed, ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG));
-        int session = number(parsed, ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG);
-        int heartbeat = number(parsed, ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG);
-        require(
-                heartbeat < session,
-                "session.timeout.ms=" + session + " must be greater than heartbeat.interval.ms=" + heartbeat);
         ProducerSettings producer = producer(builder);
         Object servers = builder.consumerProperties.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG);
         Object producerServers = builder.producerProperties.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG);

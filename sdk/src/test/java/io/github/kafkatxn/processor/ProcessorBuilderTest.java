@@ -38,7 +38,6 @@ class ProcessorBuilderTest {
                                 .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {}),
                         "needs deadLetterTopic"),
                 Arguments.of(builder(servers).maxDeliveries(3), "maxAttempts"),
-                Arguments.of(builder(servers).consumerProperty("session.timeout.ms", 1), "heartbeat.interval.ms"),
                 Arguments.of(builder(servers).deadLetterTopic("a b"), "deadLetterTopic='a b' must"),
                 Arguments.of(builder(servers).producerProperty("partitioner.class", "Unknown"), "partitioner.class"),
                 Arguments.of(builder(servers).producerProperty("value.serializer", StringSerializer.class), "Topic.of"),
