@@ -91,7 +91,7 @@ final class CommitLoop {
      *
      * <ul>
      *   <li>Its buffer has no room for a record batch of each output partition.
-     *   <li>A topic has new partitions. With old metadata, it would choose other partitions than the other producer.
+     *   <li>A topic has new partitions. With old metadata, the two producers would send a key to different ones.
      *   <li>The brokers no longer need the time that {@link #allowMoreTime} has added.
      * </ul>
      */
@@ -155,7 +155,7 @@ final class CommitLoop {
         }
         TxnError error = transaction.flush().error().orElse(null);
         if (error == null) {
-            batch.topics.forEach(topic -> lane.outputTopics.sentTo(topic, producer.partitionsFor(topic)));
+            batch.topics.forEach(topic -> lane.outputTopics.updatePartitionCount(topic, producer.partitionsFor(topic)));
         }
         return error;
     }

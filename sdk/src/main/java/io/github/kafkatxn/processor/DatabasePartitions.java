@@ -33,8 +33,8 @@ final class DatabasePartitions {
     }
 
     /**
-     * {@return a future that is done when the lane may start} Uses threads, because a wait for a connection has no
-     * limit.
+     * {@return a future that is done when the lane may start} Each check has its own thread, because it can wait
+     * forever for a connection.
      */
     CompletableFuture<?> checkTables() {
         return CompletableFuture.allOf(lane.settings.routes.values().stream()

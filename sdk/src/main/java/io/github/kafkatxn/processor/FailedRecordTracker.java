@@ -177,7 +177,7 @@ final class FailedRecordTracker {
         }
     }
 
-    /** The transform is called again for each record of the batch. A record that fails again logs the stack trace. */
+    /** Marks the records of a failed batch, so that the lane retries them one by one. */
     void batchFailed(List<BufferedRecord> batch, Exception thrown) {
         LOG.warn(
                 "{}: the transform for {} records from {} has failed; trying them one by one. Reason: {}",

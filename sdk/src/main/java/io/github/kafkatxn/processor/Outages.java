@@ -18,8 +18,8 @@ public final class Outages {
      * connection error of SQL. Looks at this exception only, not at its causes.
      *
      * <p>Kafka's {@link TimeoutException}, {@link DisconnectException} and {@link ThrottlingQuotaExceededException} are
-     * outages too. Serdes throw them if a schema registry is unavailable or overloaded. So is Confluent's
-     * {@code RestClientException} with the status 401, 408, 429 or 5xx.
+     * outages too. Serdes throw them if a schema registry is unavailable or overloaded. Confluent's
+     * {@code RestClientException} is an outage if its HTTP status is 401, 408, 429 or 5xx.
      *
      * @param exception what a transform threw, or one of its causes
      * @return whether to wait for the other system

@@ -38,10 +38,10 @@ final class OutputTopics implements AutoCloseable {
 
     private final Set<String> missing = ConcurrentHashMap.newKeySet();
     /** The number of partitions of each topic, as known to the producer that has last sent to it. */
-    private final Map<String, Integer> lastSent = new ConcurrentHashMap<>();
+    private final Map<String, Integer> lastPartitionCounts = new ConcurrentHashMap<>();
 
     private final AtomicInteger partitionChanges = new AtomicInteger();
-    /** What the partitioner has last received for each topic; guarded by the partitioner. */
+    /** The cached metadata of each topic for the partitioner; guarded by the partitioner. */
     private final Map<String, Cluster> clusters = new HashMap<>();
 
     /** No broker has described an output topic. The record waits and is tried again. */
@@ -72,17 +72,17 @@ final class OutputTopics implements AutoCloseable {
         return existing.values().stream().mapToInt(Integer::intValue).sum();
     }
 
-    /** A producer that knows these partitions has sent outputs to the topic. */
-    void sentTo(String topic, TxnResult<List<PartitionInfo>> partitions) {
+    /** Stores how many partitions a producer saw when it sent to the topic, and counts each change. */
+    void updatePartitionCount(String topic, TxnResult<List<PartitionInfo>> partitions) {
         Integer before = partitions.isSuccess()
-                ? lastSent.put(topic, partitions.orElseThrow().size())
+                ? lastPartitionCounts.put(topic, partitions.orElseThrow().size())
                 : null;
         if (before != null && before != partitions.orElseThrow().size()) {
             partitionChanges.incrementAndGet();
         }
     }
 
-    /** {@return how often the producers have noticed another number of partitions} */
+    /** {@return how often the producers have seen the partition count of a topic change} */
     int partitionChanges() {
         return partitionChanges.get();
     }

@@ -187,7 +187,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
      * Waits until all threads of the processor have ended.
      *
      * @param timeout how long to wait at most
-     * @return the {@link #stopReason()}
+     * @return the {@link #stopReason()}; empty if the processor still runs
      * @throws InterruptedException if the calling thread is interrupted
      */
     public final Optional<StopReason> awaitStop(Duration timeout) throws InterruptedException {

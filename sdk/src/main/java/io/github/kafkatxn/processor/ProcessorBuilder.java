@@ -116,7 +116,7 @@ public final class ProcessorBuilder<P extends Processor> {
 
     /**
      * Writes records that cannot be processed to this topic, and continues. Without it the processor stops at such a
-     * record. A {@link ShareProcessor} always needs it. The dead letter and the offset of the record are committed in
+     * record. A {@link ShareProcessor} requires it. The dead letter and the offset of the record are committed in
      * the same transaction.
      *
      * <p>A dead letter has the key, value and headers that were read, followed by these headers. Their values are UTF-8
@@ -259,9 +259,8 @@ public final class ProcessorBuilder<P extends Processor> {
      * processor then repeats the record until the system works again.
      *
      * <p>The processor calls the predicate with the exception that a transform or serde threw, then with each of its
-     * causes. This replaces the default, which is {@link Outages#isOutage}: connections that are refused, reset or time
-     * out, and the transient and connection errors of SQL. To extend it, use {@code e -> Outages.isOutage(e) || e
-     * instanceof MyException}.
+     * causes. This replaces the default, which is {@link Outages#isOutage}. To extend it, use {@code e ->
+     * Outages.isOutage(e) || e instanceof MyException}.
      *
      * @param predicate returns true for an outage; must be thread-safe
      * @return this
@@ -310,8 +309,8 @@ public final class ProcessorBuilder<P extends Processor> {
 
     /**
      * For a {@link ShareProcessor}: if the broker delivers a record for the n-th time, the processor writes a dead
-     * letter without another attempt. Such a record may have crashed every member that received it. Default 5. At most
-     * the {@code share.delivery.count.limit} of the group, because the broker drops a record after its last delivery.
+     * letter without another attempt. Such a record may have crashed every member that received it. Default 5. Set
+     * {@code share.delivery.count.limit} of the group higher, because the broker drops a record at that limit.
      *
      * @param deliveries at least 2
      * @return this

@@ -172,9 +172,8 @@ final class Settings {
         String deadLetters = builder.deadLetterTopic;
         require(
                 deadLetters != null || !builder.shareGroup,
-                "a share group needs deadLetterTopic: a stop cannot keep a failed record, because the broker drops it after a few deliveries");
+                "a share group needs deadLetterTopic, because the broker drops a failed record at share.delivery.count.limit");
         if (deadLetters != null) {
-
             Topic.requireValidName("deadLetterTopic", deadLetters);
             require(
                     !builder.routes.containsKey(deadLetters),

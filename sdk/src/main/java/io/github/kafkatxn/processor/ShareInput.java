@@ -506,7 +506,9 @@ final class ShareInput implements Input {
                 .toList();
         if (!last.isEmpty()) {
             LOG.error(
-                    "{}: stopping without the dead letters of {}. If these records have reached share.delivery.count.limit, the group does not deliver them again; then write them to the input topic again",
+                    "{}: stopping before the dead letters of {} are committed. If these records have reached"
+                            + " share.delivery.count.limit, the broker drops them. In that case, write them to the"
+                            + " input topic again",
                     lane,
                     last);
         }

@@ -23,7 +23,7 @@ final class TopicSerdes implements AutoCloseable {
     /** In the order in which they were made. */
     private final Map<Topic<?, ?>, OfTopic<?, ?>> all = new LinkedHashMap<>();
 
-    /** The serdes receive the properties of both clients. If they differ, the preferred ones apply. */
+    /** The serdes receive the properties of both maps; {@code preferred} overrides {@code others}. */
     TopicSerdes(Map<String, Object> preferred, Map<String, Object> others) {
         this.properties = new HashMap<>(others);
         this.properties.putAll(preferred);

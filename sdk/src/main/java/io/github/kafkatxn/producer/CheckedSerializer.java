@@ -29,7 +29,7 @@ final class CheckedSerializer<T> implements Serializer<T> {
         try {
             return RecordData.requireBytes(delegate, topic, data, delegate.serialize(topic, data));
         } catch (Exception e) {
-            throw classifiable(topic, e);
+            throw wrapIfUnknown(topic, e);
         }
     }
 
@@ -38,7 +38,7 @@ final class CheckedSerializer<T> implements Serializer<T> {
         try {
             return RecordData.requireBytes(delegate, topic, data, delegate.serialize(topic, headers, data));
         } catch (Exception e) {
-            throw classifiable(topic, e);
+            throw wrapIfUnknown(topic, e);
         }
     }
 
@@ -47,8 +47,8 @@ final class CheckedSerializer<T> implements Serializer<T> {
         delegate.close();
     }
 
-    /** The action for an unknown exception is to replay the record, but the serializer would then fail again. */
-    private KafkaException classifiable(String topic, Exception thrown) {
+    /** Without the wrapper, the action would be to replay the record, and the serializer would fail again. */
+    private KafkaException wrapIfUnknown(String topic, Exception thrown) {
         return thrown instanceof KafkaException specific && !ProducerCore.isPlainKafkaException(thrown)
                 ? specific
                 : new SerializationException(

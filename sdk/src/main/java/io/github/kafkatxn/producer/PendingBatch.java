@@ -30,7 +30,7 @@ final class PendingBatch {
     private @Nullable TxnError lastFailure;
 
     /** The settings of the last producer that has tried to send this batch; null before the first attempt. */
-    private @Nullable ProducerSettings sender;
+    private @Nullable ProducerSettings producerSettings;
 
     private int turns;
     private boolean sending;
@@ -102,7 +102,7 @@ final class PendingBatch {
 
     /** A producer begins an attempt. */
     synchronized void startSending(ProducerSettings settings) {
-        sender = settings;
+        producerSettings = settings;
         sending = true;
     }
 
@@ -182,7 +182,7 @@ final class PendingBatch {
         TxnError earlier = lastFailure;
         boolean canRepeat = !(why instanceof IllegalStateException || why instanceof InterruptedException);
         String last = earlier == null ? "" : " Last failure: " + earlier.description();
-        String advice = sender != null && canRepeat ? TimeoutAdvice.ofDelivery(sender) : "";
+        String advice = producerSettings != null && canRepeat ? TimeoutAdvice.ofDelivery(producerSettings) : "";
         return new BatchResult.NotCommitted(new TxnError(
                 earlier == null ? Operation.SEND : earlier.operation(),
                 canRepeat ? ErrorCategory.RETRIABLE : ErrorCategory.APPLICATION_RECOVERABLE,
@@ -201,7 +201,7 @@ final class PendingBatch {
         }
         return why instanceof InterruptedException
                 ? "end this thread, or clear the interrupt flag before you repeat the call."
-                : "make the same call again; if this happens often, " + (sender == null ? "" : "check these causes, ")
+                : "make the same call again; if this happens often, " + (producerSettings == null ? "" : "check these causes, ")
                         + "read the log of the pool, or increase the timeout of run().";
     }
 

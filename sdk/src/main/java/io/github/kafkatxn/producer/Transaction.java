@@ -276,27 +276,27 @@ public final class Transaction<K, V> {
         return core.settings.transactionalId();
     }
 
-    /** Records a failure. The first one counts, but the error of an invalid record replaces that of its neighbour. */
+    /** Keeps the first failure. Only the error of an invalid record can replace that of a good record in its batch. */
     TxnError fail(TxnError error) {
         TxnError explained = withAge(error);
-        boolean ofInvalidRecord = error.recordLevel() && !isOfNeighbour(error);
+        boolean ofInvalidRecord = error.recordLevel() && !isCausedByAnotherRecord(error);
         return Objects.requireNonNull(failure.updateAndGet(
-                first -> first == null || (ofInvalidRecord && isOfNeighbour(first)) ? explained : first));
+                first -> first == null || (ofInvalidRecord && isCausedByAnotherRecord(first)) ? explained : first));
     }
 
-    /** Any thread may call this. */
+    /** If the transaction has timed out, adds its age to the error. Any thread may call this. */
     TxnError withAge(TxnError error) {
         return TimeoutAdvice.withAge(error, Duration.ofNanos(System.nanoTime() - startNanos), core.settings);
     }
 
     /** {@return whether a good record has failed because its batch contains an invalid one} */
-    private static boolean isOfNeighbour(TxnError error) {
+    private static boolean isCausedByAnotherRecord(TxnError error) {
         return error.recordLevel() && ProducerCore.isPlainKafkaException(error.cause());
     }
 
     private boolean hasFinalFailure() {
         TxnError first = failure.get();
-        return first != null && !isOfNeighbour(first);
+        return first != null && !isCausedByAnotherRecord(first);
     }
 
     private Future<RecordMetadata> rejected(

@@ -22,7 +22,7 @@ final class ObservedDataSource {
     private static <T> T observe(Class<T> type, Object real, Observer observer) {
         return type.cast(Proxy.newProxyInstance(
                 Observer.class.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
-                    // The check at the start must not consume a fault that a test means for a record.
+                    // The table check at the start must not trigger a fault that a test has prepared for a record.
                     boolean isStep = method.getName().matches("execute.*|commit")
                             && !Thread.currentThread().getName().startsWith("kafka-txn-table-check");
                     if (isStep) {

@@ -30,10 +30,10 @@ public interface JdbcTransaction extends AutoCloseable {
     }
 
     /**
-     * Runs the last statements of the transaction. If {@link #commit} calls code of the application, it must run them
-     * after that code instead, and must throw their exception.
+     * Runs the last statements of the transaction, by default immediately. If {@link #commit} first calls code of the
+     * application, an implementation must run them after that code, and {@code commit} must throw their exception.
      *
-     * @param statements throws an exception if the transaction must not commit
+     * @param statements code that throws an exception if the transaction must not commit
      */
     default void runLast(Runnable statements) {
         statements.run();

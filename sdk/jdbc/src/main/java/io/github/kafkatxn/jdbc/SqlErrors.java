@@ -11,11 +11,11 @@ final class SqlErrors {
     private static final int MYSQL_LOCK_TIMEOUT = 1205;
 
     /** SQL states of PostgreSQL, H2 and MySQL for a missing table, column, function or permission. */
-    private static final Set<String> MISSING =
+    private static final Set<String> MISSING_OBJECT_STATES =
             Set.of("42P01", "42703", "42883", "42501", "42S02", "42S03", "42S04", "42S22", "90022", "90096");
 
     /** MySQL has no separate SQL state for a missing function or permission, only error codes. */
-    private static final Set<Integer> MYSQL_MISSING = Set.of(1142, 1143, 1305, 1370);
+    private static final Set<Integer> MYSQL_MISSING_OBJECT_CODES = Set.of(1142, 1143, 1305, 1370);
 
     private SqlErrors() {}
 
@@ -38,11 +38,11 @@ final class SqlErrors {
                 || sqlCauses(thrown).anyMatch(Outages::isOutage);
     }
 
-    /** PostgreSQL's row-level security rejects the data of a record with the SQL state of a missing permission. */
+    /** Excludes PostgreSQL's row-level security: it reports a missing permission, but the record is the cause. */
     private static boolean needsMigration(SQLException e) {
-        return (MISSING.contains(String.valueOf(e.getSQLState()))
+        return (MISSING_OBJECT_STATES.contains(String.valueOf(e.getSQLState()))
                         && !String.valueOf(e.getMessage()).contains("row-level security"))
-                || ("42000".equals(e.getSQLState()) && MYSQL_MISSING.contains(e.getErrorCode()));
+                || ("42000".equals(e.getSQLState()) && MYSQL_MISSING_OBJECT_CODES.contains(e.getErrorCode()));
     }
 
     /** {@return whether a table, a schema or a permission is missing} */

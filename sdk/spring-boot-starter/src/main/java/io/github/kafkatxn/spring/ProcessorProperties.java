@@ -22,6 +22,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param outputTopics Topics to which the transforms send. Only the preflight check uses them.
  * @param preflightTimeout Maximum time for which the preflight check delays the start.
  * @param deadLetterTopic Topic for records that cannot be processed. Without it, the processor stops at such a record.
+ *     Required in a share group.
  * @param instance Unique name of this instance, which keeps its transactional ids after a restart.
  * @param lanes Number of group members in this instance. Defaults to 1.
  * @param parallelism Number of transforms that a lane runs at the same time. Defaults to 1.

@@ -61,8 +61,8 @@ final class SpringTransaction implements JdbcTransaction {
     }
 
     /**
-     * Clears the cached entities, so that the next record sees the changes that this record has made with SQL. A record
-     * with callbacks ends the transaction, because they must not depend on later records.
+     * Clears the cached entities, so that the next record sees the changes that this record has made with SQL. If the
+     * transform has registered callbacks, this record is the last of the transaction, so they run before the next one.
      */
     @Override
     public boolean endRecord() {

@@ -123,7 +123,7 @@ final class StatusTracker implements ProcessorListener {
     }
 
     private static String describe(Throwable thrown) {
-        // The limit ends a cycle of causes.
+        // The causes can form a cycle, so the search needs a limit.
         Throwable root = Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
                 .limit(20)
                 .reduce(thrown, (outer, inner) -> inner);

@@ -53,8 +53,8 @@ public final class OutageExceptions {
                 || (exception instanceof SQLTransientException temporary && !hasState(temporary, DATA_STATES))
                 || exception instanceof SQLNonTransientConnectionException
                 || exception instanceof SQLRecoverableException
-                || isOfSchemaRegistry(exception)
-                || (exception instanceof IOException && isOfHttpClient(exception))
+                || isSchemaRegistryOutage(exception)
+                || (exception instanceof IOException && isHttpClientOutage(exception))
                 || (exception instanceof SQLException sql && hasState(sql, SQL_STATES));
     }
 
@@ -62,7 +62,7 @@ public final class OutageExceptions {
      * If a proxy accepts a connection and closes it, an HTTP client throws a plain IOException. A deserializer can
      * throw one, too, so this method checks which class has thrown the exception.
      */
-    private static boolean isOfHttpClient(Throwable exception) {
+    private static boolean isHttpClientOutage(Throwable exception) {
         StackTraceElement[] trace = exception.getStackTrace();
         // A response with an error status, or a response that the application cannot read, is no outage.
         boolean isResponse = exception.getClass().getSimpleName().equals("HttpResponseException")
@@ -71,7 +71,7 @@ public final class OutageExceptions {
     }
 
     /** Uses reflection, because the client of Confluent's schema registry is not a dependency. */
-    private static boolean isOfSchemaRegistry(Throwable exception) {
+    private static boolean isSchemaRegistryOutage(Throwable exception) {
         try {
             return exception.getClass().getSimpleName().equals("RestClientException")
                     && exception.getClass().getMethod("getStatus").invoke(exception) instanceof Integer status

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One run of the preflight check. It continues after each problem, so that a person can fix all of them at once. */
 public final class Preflight {
-    /** Begins the message of the only problem if the first request to the brokers has failed. */
+    /** If its first request fails, the check reports one problem, whose message has this prefix. */
     public static final String CLUSTER_NOT_CHECKED = "Cannot check the cluster at ";
 
     /**
