@@ -15,7 +15,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -163,16 +162,10 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
-    void aTransformMayChooseTheSchemaOfATenant() throws Exception {
-        shop.execute("CREATE SCHEMA #tenant");
-        shop.order("a", "b");
-
-        shop.start((connection, order, outputs) -> {
-            shop.pay(connection, order, outputs);
-            connection.setSchema(shop.name.toUpperCase(Locale.ROOT) + "_TENANT");
-        });
-
-        shop.assertPaid("a", "b");
+    void aTransformThatSetsTheSchemaStopsTheProcessor() throws Exception {
+        shop.order("a");
+        Processor processor = shop.start((connection, order, outputs) -> connection.setSchema("INFORMATION_SCHEMA"));
+        assertThat(Shop.stopMessage(processor)).contains("Connection.setSchema", "tenant.accounts");
     }
 
     @Test

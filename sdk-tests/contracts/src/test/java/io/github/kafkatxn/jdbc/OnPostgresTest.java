@@ -47,6 +47,16 @@ class OnPostgresTest extends DatabaseContract {
     }
 
     @Test
+    void aValueOfTheWrongTypeBlamesOnlyItsRecord() throws Exception {
+        shop.order("a", "text", "b");
+        shop.start((connection, order, outputs) -> {
+            shop.pay(connection, order, outputs);
+            shop.execute(connection, order.value().equals("text") ? "SELECT 1 = 'x'::text" : "SELECT 1 = 1");
+        });
+        shop.assertPaid("a", "b");
+    }
+
+    @Test
     void anIgnoredErrorBlamesOnlyItsRecord() throws Exception {
         shop.order("a", "ignores", "b");
         shop.start((connection, order, outputs) -> {

@@ -4,20 +4,17 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
-import java.sql.SQLException;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
-/** Gives a transform a connection that cannot end the transaction. Only one thread uses it. */
+/** Gives a transform a connection that cannot end the transaction or change the schema. Only one thread uses it. */
 final class ConnectionGuard {
     final Connection guarded = (Connection) Proxy.newProxyInstance(
             ConnectionGuard.class.getClassLoader(), new Class<?>[] {Connection.class}, this::invoke);
 
     private final Connection connection;
     private final String topic;
-    private @Nullable String forbiddenCall;
-    private @Nullable String originalSchema;
-    private @Nullable String originalCatalog;
+    private @Nullable ConfigException forbiddenCall;
 
     ConnectionGuard(Connection connection, String topic) {
         this.connection = connection;
@@ -37,12 +34,16 @@ final class ConnectionGuard {
                 : name.equals("setAutoCommit") && (boolean) arguments[0];
         // H2 commits the open transaction when the isolation level is set.
         if (ends || name.equals("setTransactionIsolation")) {
-            forbiddenCall = name;
-            requireNoForbiddenCall();
-        } else if (name.equals("setSchema") && originalSchema == null) {
-            originalSchema = connection.getSchema();
-        } else if (name.equals("setCatalog") && originalCatalog == null) {
-            originalCatalog = connection.getCatalog();
+            throw forbid(
+                    name,
+                    "Remove the call: the processor begins the transaction with the isolation level of the pool,"
+                            + " commits it, and rolls it back after an exception");
+        }
+        if (name.equals("setSchema") || name.equals("setCatalog")) {
+            throw forbid(
+                    name,
+                    "Other records use the same connection, so name the schema in the SQL instead,"
+                            + " as in tenant.accounts");
         }
         try {
             return method.invoke(connection, arguments);
@@ -54,19 +55,13 @@ final class ConnectionGuard {
     /** Throws the exception of a forbidden call again, because the transform may have caught it. */
     void requireNoForbiddenCall() {
         if (forbiddenCall != null) {
-            throw new ConfigException("The transform for " + topic + " calls Connection." + forbiddenCall
-                    + ". Remove the call: the processor begins the transaction with the isolation level of the pool,"
-                    + " commits it, and rolls it back after an exception");
+            throw forbiddenCall;
         }
     }
 
-    /** Undoes {@code setSchema} and {@code setCatalog}, so that the next record and this library find their tables. */
-    void restoreSchema() throws SQLException {
-        if (originalCatalog != null) {
-            connection.setCatalog(originalCatalog);
-        }
-        if (originalSchema != null) {
-            connection.setSchema(originalSchema);
-        }
+    private ConfigException forbid(String method, String advice) {
+        forbiddenCall =
+                new ConfigException("The transform for " + topic + " calls Connection." + method + ". " + advice);
+        return forbiddenCall;
     }
 }

@@ -111,7 +111,7 @@ public final class Database {
 
     String missingTableMessage(String action, Exception cause) {
         return "Could not " + action + ". Create the tables " + tablePrefix + "* with Database.createTables()"
-                + " (Spring Boot: kafka-txn.jdbc.create-tables=true),"
+                + " (Spring Boot: kafka-txn.jdbc.create-tables=true; with table-prefix, use the bean Database),"
                 + " and allow SELECT, INSERT, UPDATE and DELETE on them. The database says: "
                 + cause.getMessage();
     }

@@ -14,7 +14,7 @@ public interface JdbcTransaction extends AutoCloseable {
 
     /**
      * Checks that the application's changes belong to this transaction. The library calls it before and after each call
-     * of the transform, also after an exception.
+     * of the transform, also after an exception, and before the commit.
      *
      * @throws org.apache.kafka.common.config.ConfigException if changes may commit separately; the processor stops
      */

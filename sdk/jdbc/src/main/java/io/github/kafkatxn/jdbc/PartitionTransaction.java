@@ -79,12 +79,11 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
     }
 
     @Override
-    @SuppressWarnings("try") // Unlike a finally block, the resource cannot hide the exception of the transform.
     public void transform(ConsumerRecord<K, V> record, Outputs outputs) throws Exception {
         long start = System.nanoTime();
         records++;
         transaction.checkParticipants();
-        try (AutoCloseable restore = guard::restoreSchema) {
+        try {
             handler.handle(guard.guarded, record, outputs);
             full |= !transaction.endRecord();
         } catch (Exception e) {
@@ -107,7 +106,11 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
     @Override
     public void commit(long newPosition, byte[] outputs) throws Exception {
         try {
-            transaction.runLast(() -> store(newPosition, outputs));
+            transaction.runLast(() -> {
+                guard.requireNoForbiddenCall();
+                transaction.checkParticipants();
+                store(newPosition, outputs);
+            });
             transaction.commit();
         } catch (UnavailableException e) {
             throw e;

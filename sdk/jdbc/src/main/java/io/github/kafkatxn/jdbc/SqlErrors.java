@@ -17,6 +17,11 @@ final class SqlErrors {
     /** MySQL has no separate SQL state for a missing function or permission, only error codes. */
     private static final Set<Integer> MYSQL_MISSING_OBJECT_CODES = Set.of(1142, 1143, 1305, 1370);
 
+    /**
+     * PostgreSQL reports these with the state of a missing permission or function, but a record's values cause them.
+     */
+    private static final Set<String> CAUSED_BY_RECORD = Set.of("row-level security", "operator does not exist");
+
     private SqlErrors() {}
 
     /**
@@ -38,10 +43,9 @@ final class SqlErrors {
                 || sqlCauses(thrown).anyMatch(Outages::isOutage);
     }
 
-    /** Excludes PostgreSQL's row-level security: it reports a missing permission, but the record is the cause. */
     private static boolean needsMigration(SQLException e) {
         return (MISSING_OBJECT_STATES.contains(String.valueOf(e.getSQLState()))
-                        && !String.valueOf(e.getMessage()).contains("row-level security"))
+                        && CAUSED_BY_RECORD.stream().noneMatch(String.valueOf(e.getMessage())::contains))
                 || ("42000".equals(e.getSQLState()) && MYSQL_MISSING_OBJECT_CODES.contains(e.getErrorCode()));
     }
 

@@ -53,7 +53,9 @@ public final class DatabaseAutoConfiguration {
         return ManagedDataSources.register(managers);
     }
 
+    /** Not lazy, because it creates the tables even if the transforms use the data source directly. */
     @Bean
+    @Lazy(false)
     @ConditionalOnMissingBean
     @ConditionalOnSingleCandidate(DataSource.class)
     @DependsOn(REGISTRATION)

@@ -2,17 +2,20 @@ package io.github.kafkatxn.spring;
 
 import static io.github.kafkatxn.spring.DataSourcesTest.book;
 import static io.github.kafkatxn.spring.DataSourcesTest.bookings;
+import static io.github.kafkatxn.spring.TestApplications.awaitState;
 import static io.github.kafkatxn.spring.TestApplications.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.jdbc.JdbcTransform;
+import io.github.kafkatxn.spring.ProcessorStatus.State;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -45,7 +48,33 @@ class CallbacksTest {
         });
     }
 
+    @Test
+    void aCallbackMayLeaveTheInterruptFlagSet() throws Exception {
+        assertEachOrderSeesTheEarlierBookings(() -> {
+            book(database);
+            Thread.currentThread().interrupt();
+        });
+    }
+
+    @Test
+    void aSecondDataSourceInACallbackStopsTheProcessor() throws Exception {
+        DataSource second = DataSourcesTest.newDatabase();
+        application(() -> book(second)).run(context -> awaitState(context, State.FAILED));
+        assertThat(bookings(second)).isEqualTo(1);
+        assertThat(shop.values(shop.payments)).isEmpty();
+    }
+
     private void assertEachOrderSeesTheEarlierBookings(Runnable beforeCommit) throws Exception {
+        application(beforeCommit).run(context -> {
+            eventually().until(() -> shop.values(shop.payments).size() >= 5);
+            awaitState(context, State.RUNNING);
+        });
+
+        assertThat(shop.values(shop.payments)).containsExactly("0", "1", "2", "3", "4");
+        assertThat(bookings(database)).isEqualTo(5);
+    }
+
+    private ApplicationContextRunner application(Runnable beforeCommit) throws Exception {
         for (int i = 0; i < 5; i++) {
             shop.produce(shop.orders, "order");
         }
@@ -59,13 +88,8 @@ class CallbacksTest {
             });
         });
 
-        shop.application(processor -> processor.on(shop.orders, transform))
+        return shop.application(processor -> processor.on(shop.orders, transform))
                 .withConfiguration(AutoConfigurations.of(DatabaseAutoConfiguration.class))
-                .withBean(DataSource.class, () -> database)
-                .run(context ->
-                        eventually().until(() -> shop.values(shop.payments).size() >= 5));
-
-        assertThat(shop.values(shop.payments)).containsExactly("0", "1", "2", "3", "4");
-        assertThat(bookings(database)).isEqualTo(5);
+                .withBean(DataSource.class, () -> database);
     }
 }
