@@ -53,6 +53,9 @@ final class BufferedRecord {
     /** A batch with this record has failed: the transform is called for this record alone. */
     boolean alone;
 
+    /** A transaction with this record has timed out. One of its outputs may be too large for its topic. */
+    boolean timedOut;
+
     /** Other records wait until this one is transformed; guarded by {@link TransformQueue}. */
     volatile boolean holdsOthers;
 

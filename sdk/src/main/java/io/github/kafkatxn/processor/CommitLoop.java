@@ -141,7 +141,7 @@ final class CommitLoop {
             // one by one could exceed the transaction timeout.
             separately &= commits.usesSmallTransactions();
             for (BufferedRecord record : records) {
-                sendOutputs(record, batch, transaction, separately);
+                sendOutputs(record, batch, transaction, separately || record.timedOut);
                 if (separately && !transaction.flush().isSuccess()) {
                     break;
                 }
@@ -162,16 +162,14 @@ final class CommitLoop {
 
     /**
      * KafkaProducer splits a record batch that is too large, but cannot separate a tiny record from a large one before
-     * it. To find such an output, {@code separately} flushes after each output that is the largest so far for its
-     * topic.
+     * it. To find such an output, this method flushes after each output that is the largest so far for its topic.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // After many splits, a future throws a StackOverflowError.
     private static void sendOutputs(
             BufferedRecord record,
             TransactionContents batch,
             Transaction<byte[], byte[]> transaction,
-            boolean separately) {
-        Map<String, Integer> largest = separately ? new HashMap<>() : null;
+            boolean mayBeTooLarge) {
         for (ProducerRecord<byte[], byte[]> output : record.outputs) {
             String topic = output.topic();
             batch.topics.add(topic);
@@ -180,8 +178,8 @@ final class CommitLoop {
                     batch.failedOutputs.add(new FailedOutput(record, topic, failure));
                 }
             });
-            if (largest != null && RecordSize.of(output) > largest.getOrDefault(topic, 0)) {
-                largest.put(topic, RecordSize.of(output));
+            if (mayBeTooLarge && RecordSize.of(output) > batch.largestOutputs.getOrDefault(topic, 0)) {
+                batch.largestOutputs.put(topic, RecordSize.of(output));
                 if (!transaction.flush().isSuccess()) {
                     return;
                 }
@@ -310,7 +308,9 @@ final class CommitLoop {
         }
         // If a record batch is too large, KafkaProducer splits it and tries again. This can last until the delivery
         // timeout.
-        if (refused.size() > 1 || isSlow(reason)) {
+        boolean slow = isSlow(reason);
+        batch.records.forEach(record -> record.timedOut |= slow);
+        if (refused.size() > 1 || slow) {
             commits.useSmallTransactions();
         } else {
             refused.forEach(failures::refused);

@@ -14,8 +14,8 @@ public final class Outages {
 
     /**
      * Whether an exception means that another system does not work at the moment: a connection that is refused, reset
-     * or times out, a failed TLS handshake, an unknown host, a connection error of an HTTP client, or a transient or
-     * connection error of SQL. Looks at this exception only, not at its causes.
+     * or times out, a failed TLS handshake, an unknown host, a timeout of a {@code Future}, a connection error of an
+     * HTTP client, or a transient or connection error of SQL. Looks at this exception only, not at its causes.
      *
      * <p>Kafka's {@link TimeoutException}, {@link DisconnectException} and {@link ThrottlingQuotaExceededException} are
      * outages too. Serdes throw them if a schema registry is unavailable or overloaded. Confluent's

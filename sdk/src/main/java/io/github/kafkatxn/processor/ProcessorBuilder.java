@@ -116,8 +116,8 @@ public final class ProcessorBuilder<P extends Processor> {
 
     /**
      * Writes records that cannot be processed to this topic, and continues. Without it the processor stops at such a
-     * record. A {@link ShareProcessor} requires it. The dead letter and the offset of the record are committed in
-     * the same transaction.
+     * record. A {@link ShareProcessor} requires it. The dead letter and the offset of the record are committed in the
+     * same transaction.
      *
      * <p>A dead letter has the key, value and headers that were read, followed by these headers. Their values are UTF-8
      * text, shortened if the record would otherwise exceed {@code max.request.size}.

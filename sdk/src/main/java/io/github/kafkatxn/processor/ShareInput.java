@@ -165,7 +165,7 @@ final class ShareInput implements Input {
                 int deliveries = deliveries(record);
                 if (deliveries >= settings.maxDeliveries) {
                     lane.failures.reject(buffered, new KafkaException("delivered " + deliveries + REASONS));
-                } else if (deliveries >= settings.maxDeliveries - 1 && canRenew) {
+                } else if (deliveries > 1 && deliveries == settings.maxDeliveries - 1 && canRenew) {
                     deliveredOften.add(buffered);
                 } else {
                     records.add(buffered);

@@ -12,8 +12,8 @@ import org.apache.kafka.common.serialization.Serde;
  * static final Topic<String, Order> ORDERS = Topic.of("orders", Serdes::String, OrderSerde::new);
  * }</pre>
  *
- * <p>A processor makes its own serdes from the suppliers, for each thread that runs transforms. It configures them
- * with the properties of its clients and closes them when it stops. A serde is therefore never used by two threads.
+ * <p>A processor makes its own serdes from the suppliers, for each thread that runs transforms. It configures them with
+ * the properties of its clients and closes them when it stops. A serde is therefore never used by two threads.
  *
  * @param <K> key type
  * @param <V> value type

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,6 +17,9 @@ final class TransactionContents {
 
     /** The topics of the outputs. */
     final Set<String> topics = new HashSet<>();
+    /** The size of the largest output of each topic, among those that may be too large. */
+    final Map<String, Integer> largestOutputs = new HashMap<>();
+
     /** The outputs that the producer could not deliver. Its I/O thread adds them. */
     final Queue<FailedOutput> failedOutputs = new ConcurrentLinkedQueue<>();
     /** The last record of each partition. */

@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -91,6 +90,8 @@ final class TransformWorker {
             first.startedAt = System.nanoTime();
             current = first;
             new DatabaseBatch<>(lane, this, first.queue.route, records).run();
+            // A callback of the database transaction may have left the flag set.
+            Thread.interrupted();
             current = null;
             return;
         }
@@ -190,8 +191,7 @@ final class TransformWorker {
         if (end == State.TOO_SLOW) {
             // A deserializer may have waited for another system, such as a schema registry.
             unreadable = false;
-            TimeoutException late = new TimeoutException(
-                    "the transform took longer than transformTimeout=" + lane.settings.transformTimeout);
+            Exception late = new TransformTimeoutException(lane.settings.transformTimeout);
             late.addSuppressed(thrown == null ? new InterruptedException() : thrown);
             thrown = late;
         } else if (interrupted && thrown == null && lane.settings.executor != null && !last.wasInterrupted) {

@@ -201,7 +201,8 @@ final class PendingBatch {
         }
         return why instanceof InterruptedException
                 ? "end this thread, or clear the interrupt flag before you repeat the call."
-                : "make the same call again; if this happens often, " + (producerSettings == null ? "" : "check these causes, ")
+                : "make the same call again; if this happens often, "
+                        + (producerSettings == null ? "" : "check these causes, ")
                         + "read the log of the pool, or increase the timeout of run().";
     }
 

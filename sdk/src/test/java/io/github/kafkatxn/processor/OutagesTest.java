@@ -41,6 +41,7 @@ class OutagesTest {
                 new HttpTimeoutException("request timed out"),
                 new SSLHandshakeException("Remote host terminated the handshake"),
                 new UnknownHostException("database"),
+                new java.util.concurrent.TimeoutException(),
                 new TimeoutException("the schema registry has answered with 503"),
                 new DisconnectException("the schema registry has answered with 502"),
                 new ThrottlingQuotaExceededException("the schema registry has answered with 429"),

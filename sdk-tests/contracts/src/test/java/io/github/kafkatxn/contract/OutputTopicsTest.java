@@ -11,6 +11,7 @@ import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.Topic;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -46,11 +47,13 @@ class OutputTopicsTest {
             admin.createTopics(List.of(new NewTopic("out", 1, (short) 1).configs(Map.of("max.message.bytes", "5000"))))
                     .all()
                     .get();
-            List.of("first", "large", "last").forEach(value -> kafka.produce("in", null, value));
+            // These records need more than the few small transactions that follow a failure.
+            Collections.nCopies(1_500, "backlog").forEach(value -> kafka.produce("in", null, value));
+            List.of("large", "last").forEach(value -> kafka.produce("in", null, value));
             processor.start();
             kafka.awaitLagZero("g");
 
-            assertThat(kafka.records("out")).hasSize(4);
+            assertThat(kafka.records("out")).hasSize(2 * 1_501);
             assertThat(kafka.records("dead")).extracting(TopicRecord::value).containsExactly("large");
             eventually("the configured transaction timeout")
                     .pollInterval(Duration.ofMillis(10))

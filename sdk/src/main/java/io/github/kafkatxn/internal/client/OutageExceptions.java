@@ -47,6 +47,7 @@ public final class OutageExceptions {
                 || exception instanceof HttpTimeoutException
                 || exception instanceof SSLException
                 || exception instanceof UnknownHostException
+                || exception instanceof java.util.concurrent.TimeoutException
                 || exception instanceof TimeoutException
                 || exception instanceof DisconnectException
                 || exception instanceof ThrottlingQuotaExceededException
