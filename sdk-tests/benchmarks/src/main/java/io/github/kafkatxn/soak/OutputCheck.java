@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -21,9 +22,9 @@ final class OutputCheck implements Runnable {
     private final BitSet deadLettersSeen = new BitSet();
     private final int[] lastOfKey = new int[SoakRecord.KEYS];
     private final AtomicLong longestWait = new AtomicLong();
-    private volatile int seen;
-    private volatile int duplicated;
-    private volatile int reordered;
+    private final AtomicInteger seen = new AtomicInteger();
+    private int duplicated;
+    private int reordered;
     private volatile boolean stopped;
 
     OutputCheck(String bootstrapServers, String output, String deadLetters) {
@@ -59,7 +60,7 @@ final class OutputCheck implements Runnable {
             return;
         }
         seenValues.set(value);
-        if (seenValues == outputsSeen) {
+        if (record.topic().equals(output)) {
             int key = value / SoakRecord.MAX_OUTPUTS % SoakRecord.KEYS;
             if (value < lastOfKey[key]) {
                 reordered++;
@@ -67,11 +68,11 @@ final class OutputCheck implements Runnable {
             lastOfKey[key] = value;
         }
         longestWait.accumulateAndGet(System.currentTimeMillis() - record.timestamp(), Math::max);
-        seen++;
+        seen.incrementAndGet();
     }
 
     int seen() {
-        return seen;
+        return seen.get();
     }
 
     /** {@return how long a record has waited at most since the last call, from its creation until it was read here} */
