@@ -90,7 +90,7 @@ final class TransformWorker {
             first.startedAt = System.nanoTime();
             current = first;
             new DatabaseBatch<>(lane, this, first.queue.route, records).run();
-            // A callback of the database transaction may have left the flag set.
+            // A callback of the database transaction may have left the interrupt flag set.
             Thread.interrupted();
             current = null;
             return;

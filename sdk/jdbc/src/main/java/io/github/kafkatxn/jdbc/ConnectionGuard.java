@@ -7,7 +7,7 @@ import java.sql.Connection;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
-/** Gives a transform a connection that cannot end the transaction or change the schema. Only one thread uses it. */
+/** Gives a transform a connection that cannot end the transaction or switch its schema. Only one thread uses it. */
 final class ConnectionGuard {
     final Connection guarded = (Connection) Proxy.newProxyInstance(
             ConnectionGuard.class.getClassLoader(), new Class<?>[] {Connection.class}, this::invoke);

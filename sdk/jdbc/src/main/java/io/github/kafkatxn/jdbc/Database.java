@@ -111,8 +111,10 @@ public final class Database {
 
     String missingTableMessage(String action, Exception cause) {
         return "Could not " + action + ". Create the tables " + tablePrefix + "* with Database.createTables()"
-                + " (Spring Boot: kafka-txn.jdbc.create-tables=true; with table-prefix, use the bean Database),"
-                + " and allow SELECT, INSERT, UPDATE and DELETE on them. The database says: "
+                + " (Spring Boot: kafka-txn.jdbc.create-tables=true),"
+                + " and allow SELECT, INSERT, UPDATE and DELETE on them."
+                + " kafka-txn.jdbc.table-prefix applies to a JdbcTransform only if you pass it the Database bean."
+                + " The database says: "
                 + cause.getMessage();
     }
 }

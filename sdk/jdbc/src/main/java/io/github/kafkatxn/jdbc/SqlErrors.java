@@ -18,7 +18,8 @@ final class SqlErrors {
     private static final Set<Integer> MYSQL_MISSING_OBJECT_CODES = Set.of(1142, 1143, 1305, 1370);
 
     /**
-     * PostgreSQL reports these with the state of a missing permission or function, but a record's values cause them.
+     * Parts of PostgreSQL's messages for errors that a record's values can cause. These errors have the SQL state of a
+     * missing permission or function.
      */
     private static final Set<String> CAUSED_BY_RECORD = Set.of("row-level security", "operator does not exist");
 

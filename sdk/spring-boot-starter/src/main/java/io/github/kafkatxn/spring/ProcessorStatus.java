@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param state the state
  * @param stopReason the kind and message of the {@code StopReason} if the processor has failed, otherwise null
  * @param waitReason why the processor has not started although it has reached the brokers, or null
- * @param lag the number of uncommitted offsets, updated every few seconds; null if the processor does not run or uses a
- *     share group
+ * @param lag the consumer lag of the partitions of this instance, updated every few seconds; null if the processor does
+ *     not run or uses a share group
  * @param lastCommit when the processor last committed an input record, or null
  * @param outage the oldest current outage of another system, or null
  * @param positions the offset of the first record that is not committed, by partition, such as {@code orders-0}; empty

@@ -62,14 +62,16 @@ final class SpringTransaction implements JdbcTransaction {
 
     /**
      * Clears the cached entities, so that the next record sees the changes that this record has made with SQL. If the
-     * transform has registered callbacks, this record is the last of the transaction, so they run before the next one.
+     * transform has registered callbacks, this record is the last of the transaction, so the callbacks run before the
+     * next record.
      */
     @Override
     public boolean endRecord() {
         if (status.isRollbackOnly()) {
             throw new IllegalStateException(
                     "The transform has returned, but Spring has marked its transaction as rollback-only."
-                            + " If the transform catches the exception of a @Transactional method, list it in noRollbackFor");
+                            + " If the transform catches the exception of a @Transactional method,"
+                            + " list that exception in noRollbackFor");
         }
         status.flush();
         if (hasCallbacks()) {
