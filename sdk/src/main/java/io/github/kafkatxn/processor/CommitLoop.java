@@ -256,6 +256,8 @@ final class CommitLoop {
         boolean refused = handleRejectedOutputs(batch, reason);
         Duration pause = error == null || refused ? Duration.ZERO : lane.backoff.beforeResend(batch, reason);
         commits.notCommitted(handedOver, pause);
+        // A rejected record is now the next one to send, so a worker may take it even if the memory is full.
+        lane.transforms.wakeWorkers();
         if (!usable && !replaceProducer(reason)) {
             commits.close();
         }

@@ -103,7 +103,7 @@ final class DatabasePartition {
                     position,
                     offset,
                     "The offsets of the group were reset, or the database has lost commits",
-                    "apply the records in between",
+                    "apply the records in between and send their outputs, even if Kafka already has them",
                     "skip them");
         }
     }
@@ -120,7 +120,7 @@ final class DatabasePartition {
                 offset,
                 "The offsets of the group were reset or have expired",
                 "continue after the applied records",
-                "apply them a second time");
+                "apply them and send their outputs a second time");
     }
 
     private ConfigException mismatch(

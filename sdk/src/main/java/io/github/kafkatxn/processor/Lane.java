@@ -197,7 +197,7 @@ final class Lane {
             commits.awaitChange(CHECK_INTERVAL);
         }
         commits.remove(queues);
-        transforms.outputsCommitted();
+        transforms.wakeWorkers();
         for (TransformWorker worker : workers) {
             BufferedRecord record = worker.current();
             if (record != null && queues.contains(record.queue)) {
@@ -272,7 +272,7 @@ final class Lane {
     void committed(TransactionContents batch) {
         backoff.succeeded();
         input().committed(batch);
-        transforms.outputsCommitted();
+        transforms.wakeWorkers();
         int dead = 0;
         for (BufferedRecord record : batch.records) {
             TxnError why = record.deadLetter;

@@ -307,8 +307,8 @@ final class TransformQueue {
         }
     }
 
-    /** Outputs have left the memory, so workers that waited for that may continue. */
-    void outputsCommitted() {
+    /** Wakes workers that wait for memory: outputs have left it, or another record must be sent next. */
+    void wakeWorkers() {
         lock.lock();
         try {
             signal(partitions.size());
