@@ -57,6 +57,19 @@ class OnPostgresTest extends DatabaseContract {
     }
 
     @Test
+    void withATransactionPerRecordEachRecordHasItsOwnTemporaryTable() throws Exception {
+        shop.order("a", "b", "c");
+        JdbcTransform<String, String> transform = JdbcTransform.of(shop.database, (connection, order, outputs) -> {
+            shop.execute(connection, "CREATE TEMP TABLE IF NOT EXISTS pending (id TEXT) ON COMMIT DROP");
+            shop.execute(connection, "INSERT INTO pending VALUES ('" + order.value() + "')");
+            shop.execute(connection, "INSERT INTO #applied SELECT id FROM pending");
+            outputs.send(shop.payments, order.key(), order.value());
+        });
+        shop.start(shop.processor(transform.withTransactionPerRecord()));
+        shop.assertPaid("a", "b", "c");
+    }
+
+    @Test
     void anIgnoredErrorBlamesOnlyItsRecord() throws Exception {
         shop.order("a", "ignores", "b");
         shop.start((connection, order, outputs) -> {

@@ -91,8 +91,12 @@ final class Shop implements AutoCloseable {
     }
 
     ProcessorBuilder<ExactlyOnceProcessor> processor(Database target, JdbcTransform.Handler<String, String> handler) {
+        return processor(JdbcTransform.of(target, handler));
+    }
+
+    ProcessorBuilder<ExactlyOnceProcessor> processor(JdbcTransform<String, String> transform) {
         return ExactlyOnceProcessor.builder(servers, name)
-                .on(orders, JdbcTransform.of(target, handler))
+                .on(orders, transform)
                 .consumerProperty("fetch.max.wait.ms", 20)
                 .consumerProperty("heartbeat.interval.ms", 100)
                 .deadLetterTopic(deadLetters.name());

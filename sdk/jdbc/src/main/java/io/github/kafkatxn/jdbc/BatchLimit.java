@@ -17,12 +17,17 @@ final class BatchLimit {
     /** PostgreSQL ends a deadlock after one second. The transaction that survives notices only the wait. */
     static final Duration DEADLOCK_WAIT = Duration.ofMillis(800);
 
+    private final boolean batchesAllowed;
     private volatile long noBatchesUntil = System.nanoTime();
+
+    BatchLimit(boolean batchesAllowed) {
+        this.batchesAllowed = batchesAllowed;
+    }
 
     /** {@return whether a transaction that began at this {@link System#nanoTime()} must end} */
     boolean isReached(long begun) {
         long now = System.nanoTime();
-        return now - noBatchesUntil < 0 || now - begun > LONGEST_BATCH.toNanos();
+        return !batchesAllowed || now - noBatchesUntil < 0 || now - begun > LONGEST_BATCH.toNanos();
     }
 
     /** A transaction of several records has conflicted with another transaction. */

@@ -32,7 +32,7 @@ import org.apache.kafka.common.config.ConfigException;
 public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
     private final Database database;
     private final Handler<K, V> handler;
-    private final BatchLimit limit = new BatchLimit();
+    private final BatchLimit limit;
 
     /**
      * The application's code for one input record. The rules of {@link RecordTransform} apply.
@@ -55,7 +55,8 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
         void handle(Connection connection, ConsumerRecord<K, V> record, Outputs outputs) throws Exception;
     }
 
-    private JdbcTransform(Database database, Handler<K, V> handler) {
+    private JdbcTransform(Database database, Handler<K, V> handler, boolean batches) {
+        this.limit = new BatchLimit(batches);
         this.database = Objects.requireNonNull(database, "database");
         this.handler = Objects.requireNonNull(handler, "handler");
     }
@@ -85,7 +86,15 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
      * @param <V> value type of the input
      */
     public static <K, V> JdbcTransform<K, V> of(Database database, Handler<K, V> handler) {
-        return new JdbcTransform<>(database, handler);
+        return new JdbcTransform<>(database, handler, true);
+    }
+
+    /**
+     * {@return a slower copy of this transform that commits the database transaction after each record} Use it if your
+     * SQL relies on that commit, as deferred constraints and temporary tables with {@code ON COMMIT} do.
+     */
+    public JdbcTransform<K, V> withTransactionPerRecord() {
+        return new JdbcTransform<>(database, handler, false);
     }
 
     @Override
