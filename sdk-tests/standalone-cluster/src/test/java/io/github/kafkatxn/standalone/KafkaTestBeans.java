@@ -10,7 +10,7 @@ class KafkaTestBeans {
     @Bean
     ReferenceCluster kafka() {
         ReferenceCluster kafka = ReferenceCluster.start();
-        kafka.createTopics("orders:4", "payments");
+        kafka.createTopics("orders:4", "payments", "orders-dead");
         return kafka;
     }
 

@@ -1,12 +1,14 @@
 package io.github.kafkatxn.spring;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -17,9 +19,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class OpenTransaction implements TransactionSynchronization, PriorityOrdered {
     private final Object resourceKey;
+    private final TransactionStatus status;
     private boolean committed;
 
-    private OpenTransaction(DataSource dataSource) {
+    private OpenTransaction(DataSource dataSource, TransactionStatus status) {
+        this.status = status;
         this.resourceKey = TransactionManagers.resourceKey(dataSource);
     }
 
@@ -32,24 +36,44 @@ final class OpenTransaction implements TransactionSynchronization, PriorityOrder
             @Override
             public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
                 if (failure == null
-                        && transaction.isNewTransaction()
+                        && transaction instanceof TransactionStatus status
+                        && status.isNewTransaction()
                         && TransactionSynchronizationManager.isSynchronizationActive()) {
-                    TransactionSynchronizationManager.registerSynchronization(new OpenTransaction(dataSource));
+                    TransactionSynchronizationManager.registerSynchronization(new OpenTransaction(dataSource, status));
                 }
             }
         });
         manager.setTransactionExecutionListeners(listeners);
     }
 
-    /** {@return whether the innermost transaction of this thread belongs to the data source, and has not ended} */
-    static boolean exists(DataSource dataSource) {
+    /** {@return the innermost transaction of this thread, if it belongs to the data source and has not ended} */
+    static Optional<OpenTransaction> of(DataSource dataSource) {
         Object key = TransactionManagers.resourceKey(dataSource);
-        return TransactionSynchronizationManager.isSynchronizationActive()
-                && TransactionSynchronizationManager.hasResource(key)
-                && TransactionSynchronizationManager.getSynchronizations().stream()
-                        .anyMatch(each -> each instanceof OpenTransaction open
-                                && !open.committed
-                                && open.resourceKey.equals(key));
+        if (!TransactionSynchronizationManager.isSynchronizationActive()
+                || !TransactionSynchronizationManager.hasResource(key)) {
+            return Optional.empty();
+        }
+        return TransactionSynchronizationManager.getSynchronizations().stream()
+                .filter(OpenTransaction.class::isInstance)
+                .map(OpenTransaction.class::cast)
+                .filter(open -> !open.committed && open.resourceKey.equals(key))
+                .findFirst();
+    }
+
+    /**
+     * Writes changed JPA entities, which locks their rows. Does nothing in an entity listener, where JPA forbids it.
+     */
+    void writeEntities() {
+        if (TransactionManagers.HAS_JPA && !isCalledByJpaProvider()) {
+            status.flush();
+        }
+    }
+
+    private static boolean isCalledByJpaProvider() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.map(StackWalker.StackFrame::getClassName)
+                        .anyMatch(name ->
+                                name.startsWith("org.hibernate.") || name.startsWith("org.eclipse.persistence.")));
     }
 
     @Override

@@ -27,7 +27,8 @@ public final class OutboxTemplate {
 
     /**
      * Sends a record exactly once if the current transaction commits. Waits at most 10 seconds for the database, and
-     * never for Kafka.
+     * never for Kafka. Before that, it flushes changed JPA entities, which can wait for row locks. So the records of
+     * concurrent transactions have the order of their changes.
      *
      * @param topic the topic to write to
      * @param key the key, or null
@@ -51,12 +52,13 @@ public final class OutboxTemplate {
      * @param <V> value type
      */
     public <K, V> void send(Topic<K, V> topic, ProducerRecord<K, V> record) {
-        if (!OpenTransaction.exists(dataSource)) {
-            throw new IllegalStateException("OutboxTemplate.send needs an open transaction of the primary DataSource."
-                    + " Call it in a @Transactional method that uses the JdbcTransactionManager or"
-                    + " JpaTransactionManager bean of this DataSource. A listener or synchronization must call it"
-                    + " before the commit");
-        }
+        OpenTransaction transaction = OpenTransaction.of(dataSource)
+                .orElseThrow(() -> new IllegalStateException(
+                        "OutboxTemplate.send needs an open transaction of the primary DataSource."
+                                + " Call it in a @Transactional method that uses the JdbcTransactionManager or"
+                                + " JpaTransactionManager bean of this DataSource. A listener or synchronization must call it"
+                                + " before the commit"));
+        transaction.writeEntities();
         jdbc.execute((ConnectionCallback<Boolean>) connection -> {
             try {
                 outbox.send(connection, topic, record);

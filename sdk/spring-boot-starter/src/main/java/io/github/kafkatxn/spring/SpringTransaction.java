@@ -80,10 +80,27 @@ final class SpringTransaction implements JdbcTransaction {
         for (Object resource :
                 TransactionSynchronizationManager.getResourceMap().values()) {
             if (TransactionManagers.HAS_JPA && resource instanceof EntityManagerHolder holder) {
+                if (mayRunStatementsAtCommit(holder.getEntityManager().getDelegate())) {
+                    return false;
+                }
                 holder.getEntityManager().clear();
             }
         }
         return true;
+    }
+
+    /**
+     * Hibernate checks optimistic locks and writes audit rows at the commit, and needs the cached entities for that.
+     * JPA cannot report such work, so this method asks Hibernate. With another provider, it always returns true.
+     */
+    private static boolean mayRunStatementsAtCommit(Object session) {
+        try {
+            Object queue = session.getClass().getMethod("getActionQueue").invoke(session);
+            return (boolean)
+                    queue.getClass().getMethod("hasBeforeTransactionActions").invoke(queue);
+        } catch (ReflectiveOperationException e) {
+            return true;
+        }
     }
 
     /** {@return whether the commit calls code of the application, such as a {@code @TransactionalEventListener}} */

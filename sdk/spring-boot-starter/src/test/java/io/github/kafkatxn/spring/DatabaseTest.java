@@ -100,7 +100,7 @@ class DatabaseTest {
                 .run(context -> assertThat(context).hasSingleBean(JpaTransactionManager.class));
     }
 
-    private static ApplicationContextRunner withJpa() {
+    static ApplicationContextRunner withJpa() {
         return new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(
                         KafkaTxnAutoConfiguration.class,

@@ -1,0 +1,109 @@
+package io.github.kafkatxn.spring;
+
+import static io.github.kafkatxn.spring.TestApplications.ORDERS;
+import static io.github.kafkatxn.spring.TestApplications.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.TopicRecord;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.jdbc.Database;
+import io.github.kafkatxn.jdbc.JdbcTransform;
+import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.Id;
+import jakarta.persistence.LockModeType;
+import jakarta.persistence.PostUpdate;
+import jakarta.persistence.Version;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Hibernate delays statements and lock checks until the commit. */
+@WithKafka
+class JpaTest {
+    @Test
+    void anOptimisticLockTakesEffectForEachRecord(ReferenceCluster kafka) {
+        application(kafka).run(context -> {
+            EntityManager entities = createWallet(context);
+            List.of("1", "2", "3").forEach(order -> kafka.produce("orders", null, order));
+            JdbcTransform<String, String> lock = JdbcTransform.of(
+                    context.getBean(Database.class),
+                    (connection, order, outputs) ->
+                            entities.find(Wallet.class, 1, LockModeType.OPTIMISTIC_FORCE_INCREMENT));
+            try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
+                    .on(ORDERS, lock)
+                    .build()) {
+                processor.start();
+                kafka.awaitLagZero("g");
+            }
+            assertThat(storedVersion(context)).isEqualTo(3);
+        });
+    }
+
+    /** The row lock of the update puts the records of concurrent requests in order. */
+    @Test
+    void anEntityIsWrittenBeforeTheOutboxRecordAndItsListenerMaySendToo(ReferenceCluster kafka) {
+        application(kafka).withPropertyValues("kafka-txn.outbox.name=outbox").run(context -> {
+            EntityManager entities = createWallet(context);
+            OutboxTemplate outbox = context.getBean(OutboxTemplate.class);
+            context.getBean(TransactionTemplate.class).executeWithoutResult(status -> {
+                Wallet wallet = entities.find(Wallet.class, 1);
+                wallet.listener = () -> outbox.send(ORDERS, "k", "listener");
+                wallet.cents++;
+                outbox.send(ORDERS, "k", "request");
+                assertThat(storedVersion(context)).isOne();
+            });
+            eventually().until(() -> kafka.records("orders").size() >= 2);
+            assertThat(kafka.records("orders")).extracting(TopicRecord::value).containsExactly("listener", "request");
+        });
+    }
+
+    private static ApplicationContextRunner application(ReferenceCluster kafka) {
+        kafka.createTopics("orders:1");
+        return DatabaseTest.withJpa()
+                .withUserConfiguration(Entities.class)
+                .withPropertyValues(
+                        "spring.kafka.bootstrap-servers=" + kafka.bootstrapServers(),
+                        "kafka-txn.jdbc.create-tables=true");
+    }
+
+    private static EntityManager createWallet(ApplicationContext context) {
+        EntityManagerFactory factory = context.getBean(EntityManagerFactory.class);
+        factory.runInTransaction(entities -> entities.persist(new Wallet()));
+        return SharedEntityManagerCreator.createSharedEntityManager(factory);
+    }
+
+    private static @Nullable Long storedVersion(ApplicationContext context) {
+        return context.getBean(JdbcTemplate.class).queryForObject("SELECT version FROM wallet", Long.class);
+    }
+
+    @AutoConfigurationPackage
+    static class Entities {}
+
+    @Entity(name = "wallet")
+    static class Wallet {
+        @Id
+        int id = 1;
+
+        @Version
+        long version;
+
+        long cents;
+
+        transient Runnable listener = () -> {};
+
+        @PostUpdate
+        void updated() {
+            listener.run();
+        }
+    }
+}
