@@ -135,7 +135,11 @@ final class Broker implements AutoCloseable {
         byte[] good = "x".repeat(100).getBytes(StandardCharsets.UTF_8);
         byte[] bad = good.clone();
         bad[0] = BAD;
-        try (var producer = Clients.producer(bootstrapServers, Map.of("linger.ms", 20, "batch.size", 65_536))) {
+        // One request at a time, because the leader of a new partition can reject the first batch and accept the
+        // second.
+        Map<String, Object> properties =
+                Map.of("linger.ms", 20, "batch.size", 65_536, "max.in.flight.requests.per.connection", 1);
+        try (var producer = Clients.producer(bootstrapServers, properties)) {
             for (int i = 0; i < records; i++) {
                 producer.send(new ProducerRecord<>(topic, key(i), i % 100 < badPercent ? bad : good));
             }
