@@ -307,7 +307,7 @@ final class TransformQueue {
         }
     }
 
-    /** Wakes workers that wait for memory: outputs have left it, or another record must be sent next. */
+    /** Wakes workers that wait for memory. Call it when memory was freed, or the next record to send has changed. */
     void wakeWorkers() {
         lock.lock();
         try {

@@ -26,9 +26,12 @@ public final class OutboxTemplate {
     }
 
     /**
-     * Sends a record exactly once if the current transaction commits. Waits at most 10 seconds for the database, and
-     * never for Kafka. Before that, it flushes changed JPA entities, which can wait for row locks. So the records of
-     * concurrent transactions have the order of their changes.
+     * Sends a record exactly once if the current transaction commits. This method first flushes changed JPA entities,
+     * unless an entity listener calls it. The flush locks their rows, so transactions that change the same row send
+     * their records in the order of the changes.
+     *
+     * <p>The flush can wait for row locks. After the flush, this method waits at most 10 seconds for the database. It
+     * never waits for Kafka.
      *
      * @param topic the topic to write to
      * @param key the key, or null
