@@ -78,7 +78,7 @@ final class DatabaseBatch<K, V> {
             long position = transaction.position().orElse(from);
             outputs = read(transaction, from, Math.min(position, offset + 1));
             if (offset >= position) {
-                partition.requireNoGap(transaction, position, offset);
+                partition.requireNoGap(transaction, position, first);
                 outputs.addAll(apply(transaction));
             } else if (outputs.stream().noneMatch(stored -> stored.offset() == offset)) {
                 throw partition.alreadyCommitted(transaction, position, offset);
@@ -157,7 +157,7 @@ final class DatabaseBatch<K, V> {
                 record.outputs = List.copyOf(unsent);
                 record.countOutputs(unsent.stream().mapToInt(RecordSize::of).sum());
                 unsent.clear();
-                partition.finished(stored.offset());
+                partition.finished(record);
                 lane.commits.transformed(record);
             }
         }

@@ -32,6 +32,9 @@ final class DatabasePartition {
     /** The offset after the last record that has received its outputs, or -1. */
     private volatile long next = -1;
 
+    /** The {@link BufferedRecord#number} of the record that the consumer has returned after that one. */
+    private long nextNumber;
+
     private long deleted = -1;
 
     DatabasePartition(Lane lane, PartitionQueue queue) {
@@ -86,16 +89,17 @@ final class DatabasePartition {
         }
     }
 
-    void finished(long offset) {
-        next = offset + 1;
+    void finished(BufferedRecord record) {
+        nextNumber = record.number + 1;
+        next = record.input.offset() + 1;
     }
 
-    /**
-     * Checks that the database has applied all records before this offset. Markers and aborted records do not count.
-     */
-    void requireNoGap(DatabaseTransaction<?, ?> transaction, long position, long offset) {
+    /** Checks that the database has applied all records before this one. Markers and aborted records do not count. */
+    void requireNoGap(DatabaseTransaction<?, ?> transaction, long position, BufferedRecord record) {
+        long offset = record.input.offset();
+        boolean followsLastApplied = position == next && record.number == nextNumber;
         if (position != offset
-                && position != next
+                && !followsLastApplied
                 && RecordSearch.contains(
                         lane.settings.consumerProperties, queue.partition, position, offset, any -> true)) {
             throw mismatch(

@@ -63,6 +63,9 @@ final class PartitionQueue {
 
     private long bytes;
 
+    /** The number of all records that were added. */
+    private long appended;
+
     PartitionQueue(TopicPartition partition, TopicTransform<?, ?> route) {
         this.partition = partition;
         this.route = route;
@@ -82,7 +85,7 @@ final class PartitionQueue {
         int poll = polls.incrementAndGet();
         for (BufferedRecord record : records) {
             record.poll = poll;
-            record.number = last == null ? 0 : last.number + 1;
+            record.number = appended++;
             record.bytesBefore = bytes;
             bytes += record.size();
             if (last == null) {

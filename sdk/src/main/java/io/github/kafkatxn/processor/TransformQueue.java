@@ -311,7 +311,10 @@ final class TransformQueue {
     void wakeWorkers() {
         lock.lock();
         try {
-            signal(partitions.size());
+            signal(partitions.values().stream()
+                    .filter(partition -> partition.blockedBy == null)
+                    .mapToInt(partition -> partition.older.size() + partition.records.size())
+                    .sum());
         } finally {
             lock.unlock();
         }

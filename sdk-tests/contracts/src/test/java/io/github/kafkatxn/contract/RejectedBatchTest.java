@@ -1,0 +1,85 @@
+package io.github.kafkatxn.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.TopicRecord;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.Topic;
+import io.github.kafkatxn.producer.TransactionListener;
+import io.github.kafkatxn.producer.TransactionStats;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A broker rejects an output of a batch whose outputs fill the memory of the lane. */
+@WithKafka
+@Timeout(180)
+class RejectedBatchTest {
+    private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
+    private static final Topic<String, String> OUT = Topic.of("out", Serdes::String, Serdes::String);
+
+    @Test
+    void itsRecordsAreTransformedAgainWithoutAnotherCommit(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1");
+        kafka.produce("in", null, "a");
+        kafka.produce("in", null, "b");
+        kafka.faults().on(ApiKey.PRODUCE).topic("out").everyTime().answerWith(Errors.INVALID_RECORD);
+        // A commit would wake the worker too.
+        kafka.faults().on(ApiKey.TXN_OFFSET_COMMIT).once().answerWith(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+        kafka.faults().on(ApiKey.TXN_OFFSET_COMMIT).everyTime().answerWith(Errors.UNKNOWN_MEMBER_ID);
+        FirstCommit first = new FirstCommit();
+
+        try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
+                .producerProperty("transaction.timeout.ms", 60_000)
+                .transactionListener(first)
+                .onBatch(IN, (records, outputs) -> {
+                    if (records.size() == 1) {
+                        kafka.faults().clear();
+                        outputs.send(OUT, null, records.get(0).value());
+                        return;
+                    }
+                    first.waiting.get(60, TimeUnit.SECONDS);
+                    // A lane has at most 64 MiB for outputs.
+                    for (int i = 0; i < 68; i++) {
+                        outputs.send(OUT, null, "x".repeat(1_000_000));
+                    }
+                })
+                .build()) {
+            processor.start();
+            kafka.awaitLagZero("g");
+        }
+
+        assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("a", "b");
+    }
+
+    /**
+     * The commit of the first offset fails only after the transaction of the batch has ended. So the worker looks at
+     * the rejected records before they are the next ones to send.
+     */
+    private static final class FirstCommit implements TransactionListener {
+        final CompletableFuture<Boolean> waiting = new CompletableFuture<>();
+        private final CompletableFuture<Boolean> batchEnded = new CompletableFuture<>();
+
+        @Override
+        public void onRetry(String transactionalId, Operation operation, Throwable cause) {
+            if (operation == Operation.SEND_OFFSETS) {
+                waiting.complete(true);
+                batchEnded.orTimeout(60, TimeUnit.SECONDS).join();
+            }
+        }
+
+        @Override
+        public void onEnd(String transactionalId, Outcome outcome, TransactionStats stats, Optional<TxnError> error) {
+            batchEnded.complete(true);
+        }
+    }
+}
