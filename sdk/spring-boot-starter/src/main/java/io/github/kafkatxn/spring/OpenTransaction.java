@@ -72,6 +72,7 @@ final class OpenTransaction implements TransactionSynchronization, PriorityOrder
     private static boolean isCalledByJpaProvider() {
         return StackWalker.getInstance()
                 .walk(frames -> frames.map(StackWalker.StackFrame::getClassName)
+                        .filter(name -> !name.startsWith("org.hibernate.proxy."))
                         .anyMatch(name ->
                                 name.startsWith("org.hibernate.") || name.startsWith("org.eclipse.persistence.")));
     }

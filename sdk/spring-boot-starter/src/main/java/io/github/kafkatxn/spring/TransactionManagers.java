@@ -13,6 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
@@ -26,7 +27,7 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
 import org.springframework.util.ClassUtils;
 
 /** Finds the transaction manager of a data source among the beans of the application. Thread-safe. */
-final class TransactionManagers implements ManagedDataSources.Framework {
+final class TransactionManagers implements ManagedDataSources.Framework, SmartInitializingSingleton {
     static final boolean HAS_JPA = ClassUtils.isPresent(
                     "org.springframework.orm.jpa.JpaTransactionManager", TransactionManagers.class.getClassLoader())
             && ClassUtils.isPresent("jakarta.persistence.EntityManager", TransactionManagers.class.getClassLoader());
@@ -71,6 +72,22 @@ final class TransactionManagers implements ManagedDataSources.Framework {
         if (dataSource != null) {
             all.add(new Managed(dataSource, manager));
             OpenTransaction.track((AbstractPlatformTransactionManager) manager, dataSource);
+        }
+    }
+
+    /** Reads the properties of JPA only now, because JPA may start in the background. */
+    @Override
+    public void afterSingletonsInstantiated() {
+        for (Managed each : all) {
+            if (HAS_JPA
+                    && each.manager instanceof JpaTransactionManager jpa
+                    && Objects.requireNonNull(jpa.getEntityManagerFactory())
+                            .getProperties()
+                            .containsKey("hibernate.tenant_identifier_resolver")) {
+                LOG.warn(
+                        "In a JdbcTransform, Hibernate uses the default tenant, because the session begins before the transform"
+                                + " can choose one. Change the rows of other tenants with SQL");
+            }
         }
     }
 
