@@ -21,15 +21,16 @@
     <module>sdk</module>
     <module>sdk/jdbc</module>
     <module>sdk-tests/postgres</module>
-    <module>sdk/spring-boot-starter</module>
     <module>sdk-tests/apache-kafka/jars</module>
     <module>sdk-tests/apache-kafka</module>
     <module>sdk-tests/reference-cluster</module>
-    <module>sdk-tests/standalone-cluster</module>
-    <module>sdk-tests/contracts</module>
-    <module>examples/bank</module>
-    <module>sdk-tests/frameworks</module>
+    <!-- Maven builds two modules at a time. This order keeps the two busiest apart: examples and contracts. -->
     <module>examples</module>
+    <module>sdk/spring-boot-starter</module>
+    <module>sdk-tests/standalone-cluster</module>
+    <module>examples/bank</module>
+    <module>sdk-tests/contracts</module>
+    <module>sdk-tests/frameworks</module>
     <module>examples/spring-boot</module>
   </modules>
 

@@ -120,7 +120,7 @@ abstract class ProcessorDeadLetterContract extends ProcessorContract {
         CountDownLatch paused = new CountDownLatch(1);
         ProcessorEvents events = new ProcessorEvents();
 
-        start(withShortDeliveryTimeout(settings(topics, Protocol.CONSUMER, events))
+        start(withShortDeliveryTimeout(settings(topics, Protocol.CLASSIC, events))
                 .maxAttempts(2)
                 .on(topics.input(), (record, outputs) -> {
                     outputs.send(topics.output(), record.key(), record.value());

@@ -200,7 +200,7 @@ abstract class ProcessorRepeatContract extends ProcessorContract {
         CountDownLatch paused = new CountDownLatch(1);
         feed(topics, 0, 5);
 
-        ExactlyOnceProcessor processor = start(settings(topics, Protocol.CONSUMER, events)
+        ExactlyOnceProcessor processor = start(settings(topics, Protocol.CLASSIC, events)
                 .maxAttempts(1)
                 .producerProperty("max.block.ms", 500)
                 .on(topics.input(), topics.copyHeldAt("0:0000", transforming, paused)));
