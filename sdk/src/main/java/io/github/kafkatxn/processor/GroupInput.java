@@ -525,12 +525,21 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
             try {
                 Map<TopicPartition, OffsetAndMetadata> committed = lane.cluster.committed(
                         ours.keySet().stream().map(queue -> queue.partition).toList());
+                if (ours.keySet().stream().anyMatch(queue -> queue.lost)) {
+                    // The new owner of a partition may have committed the same offset meanwhile.
+                    continue;
+                }
                 // Only this member commits offsets of these partitions, so the offsets are equal if the transaction was
                 // committed. A greater offset may be left from before a position reset.
-                boolean wasCommitted = ours.entrySet().stream().anyMatch(each -> {
+                // A smaller offset proves an abort, even if this member does not know yet that it has lost a partition.
+                boolean equal = false;
+                boolean smaller = false;
+                for (Map.Entry<PartitionQueue, OffsetAndMetadata> each : ours.entrySet()) {
                     OffsetAndMetadata now = committed.get(each.getKey().partition);
-                    return now != null && now.offset() == each.getValue().offset();
-                });
+                    equal |= now != null && now.offset() == each.getValue().offset();
+                    smaller |= now != null && now.offset() < each.getValue().offset();
+                }
+                boolean wasCommitted = equal && !smaller;
                 Settlement settlement = wasCommitted ? Settlement.COMMITTED : Settlement.NOT_COMMITTED;
                 LOG.warn(
                         "{}: the coordinator did not answer a commit. The committed offsets show that the "

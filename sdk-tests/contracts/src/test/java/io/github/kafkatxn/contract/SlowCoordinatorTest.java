@@ -9,7 +9,9 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.ProcessorListener.Settlement;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -142,6 +144,40 @@ class SlowCoordinatorTest extends ProcessorContract {
         assertExactlyOnce(topics);
         eventually("records of the other member").until(() -> others.processed() > 0);
         assertThat(first.stopReason()).isEmpty();
+    }
+
+    /** One of two partitions moves while the member asks for the offsets. Its new owner commits the same offset. */
+    @Test
+    void anOffsetOfTheNewOwnerDoesNotHideAnAbortedTransaction() {
+        Topics topics = topics(2);
+        ProcessorEvents events = new ProcessorEvents();
+        ProcessorBuilder<ExactlyOnceProcessor> member = settings(topics, Protocol.CLASSIC, events)
+                .producerProperty("transaction.timeout.ms", 4_000)
+                .consumerProperty("partition.assignment.strategy", CooperativeStickyAssignor.class.getName())
+                .consumerProperty("max.poll.interval.ms", 6_000)
+                .on(topics.input(), topics.copy());
+        // With this interval, the second records of both partitions share a transaction.
+        start(member.instance("first").commitInterval(Duration.ofSeconds(2)));
+        feedAll(topics, 1);
+        eventually("the first records").until(() -> events.processed() == 2);
+        FaultRule lost =
+                target.cluster().faults().on(ApiKey.END_TXN).everyTime().dropBeforeHandling();
+        FaultRule offsets = target.cluster()
+                .faults()
+                .on(ApiKey.OFFSET_FETCH)
+                .clientId(topics.group() + "/first/admin")
+                .everyTime()
+                .hold();
+        feedAll(topics, 1);
+        offsets.awaitHit();
+        lost.remove();
+
+        start(member.instance("second"));
+        eventually("a commit of the new owner").until(() -> events.processed() > 2);
+        offsets.remove();
+
+        feedAll(topics, 1);
+        assertExactlyOnce(topics);
     }
 
     private static ProcessorBuilder<ExactlyOnceProcessor> withShortTransactionTimeout(
