@@ -122,7 +122,8 @@ final class DatabaseBatch<K, V> {
             applied.add(new StoredOutputs(
                     record.input.offset(), false, attempt.outputs().records()));
             bytes += attempt.outputs().bytes();
-            if (record.alone || record.queue.leaving || bytes > MAX_OUTPUT_BYTES || transaction.isFull()) {
+            boolean mustWait = record.queue.leaving || lane.transforms.isPaused();
+            if (record.alone || mustWait || bytes > MAX_OUTPUT_BYTES || transaction.isFull()) {
                 break;
             }
         }
@@ -179,7 +180,8 @@ final class DatabaseBatch<K, V> {
             return;
         }
         boolean unavailable = thrown instanceof UnavailableException;
-        if (!unavailable) {
+        // An outage may affect only one record, for example with a statement that is always too slow.
+        if (!unavailable || suspects.size() == 1) {
             suspects.forEach(record -> record.alone = true);
             if (suspects.stream().anyMatch(record -> record != first)) {
                 lane.transforms.putBack(records);

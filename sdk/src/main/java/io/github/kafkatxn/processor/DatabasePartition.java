@@ -32,7 +32,7 @@ final class DatabasePartition {
     /** The offset after the last record that has received its outputs, or -1. */
     private volatile long next = -1;
 
-    /** The {@link BufferedRecord#number} of the record that the consumer has returned after that one. */
+    /** The {@link BufferedRecord#number} of the record that follows the last finished record. */
     private long nextNumber;
 
     private long deleted = -1;

@@ -323,7 +323,7 @@ final class Lane {
 
     /** Stops the processor. After an unexpected exception it commits nothing more. */
     void stop(StopReason reason) {
-        // A worker must not continue behind a failed record, because a database would then skip that record.
+        // A worker must not continue after a failed record, because a database would then skip that record.
         transforms.close();
         if (reason.kind() == Kind.UNEXPECTED) {
             commits.close();

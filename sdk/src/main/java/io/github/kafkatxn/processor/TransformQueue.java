@@ -332,6 +332,10 @@ final class TransformQueue {
         }
     }
 
+    boolean isPaused() {
+        return paused;
+    }
+
     /** Ends the waits of all workers. */
     void close() {
         lock.lock();

@@ -8,7 +8,10 @@ import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.StopReason;
+import java.sql.SQLTimeoutException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
@@ -49,6 +52,46 @@ class StopAtRecordTest {
 
             assertThat(processor.awaitStop(Shop.TIMEOUT)).map(StopReason::kind).contains(StopReason.Kind.POISON_RECORD);
             assertThat(shop.applied()).containsExactly("a");
+        }
+    }
+
+    @Test
+    void aSlowStatementIsNoOutageOfEarlierRecords(ReferenceCluster kafka) throws Exception {
+        AtomicInteger outages = new AtomicInteger();
+        try (Shop shop = new Shop(kafka.bootstrapServers(), "jdbc:h2:mem:slow")) {
+            shop.order(0, Shop.numbered("order", 30));
+            Processor processor = shop.start(shop.processor(shop.database, (connection, order, outputs) -> {
+                        if (order.offset() == 29) {
+                            throw new SQLTimeoutException("too slow");
+                        }
+                    })
+                    .listener(new ProcessorListener() {
+                        @Override
+                        public void onOutageStarted(int lane, Throwable cause) {
+                            outages.addAndGet(cause.getCause() instanceof SQLTimeoutException ? 1 : 0);
+                        }
+                    }));
+
+            Shop.await(() -> shop.query("SELECT next_offset FROM #positions").contains("29") && outages.get() > 0);
+            processor.close();
+            assertThat(outages).hasValue(1);
+        }
+    }
+
+    @Test
+    void aPauseEndsTheDatabaseTransaction(ReferenceCluster kafka) throws Exception {
+        CompletableFuture<ExactlyOnceProcessor> processor = new CompletableFuture<>();
+        try (Shop shop = new Shop(kafka.bootstrapServers(), "jdbc:h2:mem:pause")) {
+            shop.order(0, Shop.numbered("order", 30));
+            processor.complete((ExactlyOnceProcessor) shop.start((connection, order, outputs) -> {
+                shop.pay(connection, order, outputs);
+                if (order.offset() == 9) {
+                    processor.get().pause();
+                }
+            }));
+
+            Shop.await(() -> shop.applied().contains("order9"));
+            assertThat(shop.applied()).hasSize(10);
         }
     }
 }
