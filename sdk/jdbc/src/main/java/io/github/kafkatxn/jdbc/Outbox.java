@@ -111,8 +111,8 @@ public final class Outbox implements AutoCloseable {
     }
 
     /**
-     * Stops the relay, and waits at most 10 seconds for its last transaction. Another instance or the next start sends
-     * the remaining records.
+     * Stops the relay, and waits at most 10 seconds. An active relay first sends the waiting records, for up to 4
+     * seconds. Another instance or the next start sends the remaining records.
      */
     @Override
     public void close() {

@@ -40,6 +40,7 @@ final class OutboxRelay {
     private static final Duration HEARTBEAT = Duration.ofMillis(500);
     private static final Duration LONGEST_BACKOFF = Duration.ofSeconds(5);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(8);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(4);
 
     private final String name;
     private final Database database;
@@ -52,6 +53,7 @@ final class OutboxRelay {
     private final Thread thread;
     private volatile @Nullable TransactionalProducer<byte[], byte[]> producer;
     private volatile @Nullable Throwable failure;
+    private volatile long closedAt;
     private int failures;
 
     /** The transactional id of the settings is the name of the outbox. */
@@ -139,7 +141,8 @@ final class OutboxRelay {
         int limit = 1;
         long lastHeartbeat = System.nanoTime();
         SortedMap<Long, ProducerRecord<byte[], byte[]>> records;
-        do {
+        boolean closing = false;
+        while (true) {
             records = tables.oldest(limit);
             if (!records.isEmpty()) {
                 OutboxBatch batch = tables.beginBatch(records.keySet(), offset);
@@ -155,7 +158,11 @@ final class OutboxRelay {
                 failures = 0;
                 failure = null;
             }
-        } while (!isClosedWithin(records.isEmpty() ? pollInterval : Duration.ZERO));
+            if (closing && (records.isEmpty() || System.nanoTime() - closedAt > DRAIN_TIMEOUT.toNanos())) {
+                return;
+            }
+            closing = isClosedWithin(records.isEmpty() ? pollInterval : Duration.ZERO);
+        }
     }
 
     /** {@return the offset of the batch in the position topic} */
@@ -207,6 +214,7 @@ final class OutboxRelay {
     }
 
     void close() {
+        closedAt = System.nanoTime();
         closed.countDown();
         try {
             thread.join(CLOSE_TIMEOUT.toMillis());
