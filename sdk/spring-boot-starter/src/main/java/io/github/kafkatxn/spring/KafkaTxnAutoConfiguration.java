@@ -15,7 +15,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.context.LifecycleProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.CompositeHealthContributor;
 import org.springframework.boot.health.contributor.HealthContributor;
@@ -23,10 +22,13 @@ import org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration;
 import org.springframework.boot.kafka.autoconfigure.KafkaConnectionDetails;
 import org.springframework.boot.kafka.autoconfigure.KafkaProperties;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
 
 /** Creates the beans {@link Processors} and {@link TransactionPool}; with Actuator also health and an endpoint. */
@@ -73,9 +75,26 @@ public final class KafkaTxnAutoConfiguration {
             ProcessorFactory factory,
             Instrumentation instrumentation,
             Environment environment) {
-        Processors processors = new Processors(definitions, properties.processors(), factory, Binder.get(environment));
+        Processors processors = new Processors(definitions, properties.processors(), factory, environment);
         processors.all().forEach(instrumentation::registerState);
         return processors;
+    }
+
+    /** Other listeners of this event, such as Spring's task scheduler, close resources that transforms use. */
+    @Bean
+    ApplicationListener<ContextClosedEvent> kafkaTxnEarlyStop(Processors processors, ApplicationContext context) {
+        return new EarlyStop(processors, context);
+    }
+
+    @Order(Ordered.HIGHEST_PRECEDENCE)
+    private record EarlyStop(Processors processors, ApplicationContext context)
+            implements ApplicationListener<ContextClosedEvent> {
+        @Override
+        public void onApplicationEvent(ContextClosedEvent event) {
+            if (event.getApplicationContext().equals(context)) {
+                processors.all().values().forEach(ManagedProcessor::requestStop);
+            }
+        }
     }
 
     /** Lazy, so that an application that does not inject the pool needs no producers and no ACL for it. */

@@ -7,6 +7,8 @@ import io.github.kafkatxn.spring.ProcessorStatus.State;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +27,7 @@ public final class ManagedProcessor {
     private final ProcessorDefinition definition;
     private final ProcessorProperties properties;
     private final ProcessorFactory factory;
+    private final @Nullable ClassLoader classLoader = Thread.currentThread().getContextClassLoader();
     private volatile StatusTracker tracker = new StatusTracker();
     private volatile @Nullable Processor processor;
     private boolean contextRunning;
@@ -112,6 +115,23 @@ public final class ManagedProcessor {
             throw new IllegalStateException(
                     "cannot start the processor " + name + ": the application context does not run");
         }
+        try {
+            CompletableFuture.runAsync(this::replaceProcessor, this::startThread)
+                    .join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
+    }
+
+    /** The threads of a processor inherit the daemon flag and the class loader of the thread that starts them. */
+    private void startThread(Runnable task) {
+        Thread thread = new Thread(task, "kafka-txn-start " + name);
+        thread.setDaemon(false);
+        thread.setContextClassLoader(classLoader);
+        thread.start();
+    }
+
+    private void replaceProcessor() {
         StatusTracker nextTracker = new StatusTracker();
         Processor next = factory.build(name, definition, properties, nextTracker);
         // An error does not prevent the start: the processor waits for a missing topic, and stops at other errors.
@@ -120,6 +140,15 @@ public final class ManagedProcessor {
         tracker = nextTracker;
         processor = next;
         next.start();
+    }
+
+    /** Does not wait for the processor. */
+    void requestStop() {
+        tracker.expectStop();
+        Processor current = processor;
+        if (current != null) {
+            current.stop();
+        }
     }
 
     State state() {

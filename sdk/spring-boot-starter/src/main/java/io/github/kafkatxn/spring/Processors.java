@@ -1,6 +1,8 @@
 package io.github.kafkatxn.spring;
 
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
@@ -9,8 +11,13 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
+import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.core.env.Environment;
 
 /**
  * The bean that contains all processors of the application. They start in the last phase of the application context,
@@ -24,7 +31,7 @@ public final class Processors implements SmartLifecycle {
             Map<String, ProcessorDefinition> definitions,
             Map<String, ProcessorProperties> properties,
             ProcessorFactory factory,
-            Binder binder) {
+            Environment environment) {
         for (String key : properties.keySet()) {
             if (definitions.keySet().stream().noneMatch(name -> prefix(name).equals(prefix(key)))) {
                 throw new IllegalArgumentException("kafka-txn.processors." + key
@@ -37,8 +44,24 @@ public final class Processors implements SmartLifecycle {
                 new ManagedProcessor(
                         name,
                         definition,
-                        binder.bindOrCreate(prefix(name), Bindable.of(ProcessorProperties.class), null),
+                        binder(environment, name)
+                                .bindOrCreate(prefix(name), Bindable.of(ProcessorProperties.class), null),
                         factory)));
+    }
+
+    /** Spring Boot finds a variable with {@code CARD_PAYMENTS} only under a name with {@code card-payments}. */
+    private static Binder binder(Environment environment, String name) {
+        ConfigurationPropertyName prefix = prefix(name);
+        ConfigurationPropertyName dashed = prefix.getParent()
+                .append(DataObjectPropertyName.toDashedForm(name).replaceAll("^-+|[^a-z0-9-]", ""));
+        List<ConfigurationPropertySource> sources = new ArrayList<>();
+        for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+            sources.add(source);
+            sources.add(key -> prefix.isAncestorOf(key)
+                    ? source.getConfigurationProperty(dashed.append(key.subName(prefix.getNumberOfElements())))
+                    : null);
+        }
+        return new Binder(sources, new PropertySourcesPlaceholdersResolver(environment));
     }
 
     /** {@return a name that is equal for {@code cardPayments}, {@code card-payments} and {@code CARDPAYMENTS}} */

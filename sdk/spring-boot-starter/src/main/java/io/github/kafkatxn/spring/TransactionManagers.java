@@ -19,6 +19,7 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.kafka.transaction.KafkaTransactionManager;
+import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionManager;
@@ -75,19 +76,30 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
         }
     }
 
-    /** Reads the properties of JPA only now, because JPA may start in the background. */
+    /** Warns about Hibernate's multi-tenancy. Runs late, because JPA may start in the background. */
     @Override
     public void afterSingletonsInstantiated() {
         for (Managed each : all) {
             if (HAS_JPA
                     && each.manager instanceof JpaTransactionManager jpa
-                    && Objects.requireNonNull(jpa.getEntityManagerFactory())
-                            .getProperties()
-                            .containsKey("hibernate.tenant_identifier_resolver")) {
+                    && hasTenants(Objects.requireNonNull(jpa.getEntityManagerFactory()))) {
                 LOG.warn(
                         "In a JdbcTransform, Hibernate uses the default tenant, because the session begins before the transform"
                                 + " can choose one. Change the rows of other tenants with SQL");
             }
+        }
+    }
+
+    private static boolean hasTenants(Object factory) {
+        Object target =
+                factory instanceof EntityManagerFactoryInfo info ? info.getNativeEntityManagerFactory() : factory;
+        try {
+            return target.getClass()
+                            .getMethod("getCurrentTenantIdentifierResolver")
+                            .invoke(target)
+                    != null;
+        } catch (ReflectiveOperationException e) {
+            return false;
         }
     }
 

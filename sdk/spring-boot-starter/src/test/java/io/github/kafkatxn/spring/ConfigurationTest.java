@@ -122,7 +122,8 @@ class ConfigurationTest {
             strings = {
                 "kafka-txn.processors.cardPayments.lanes",
                 "kafka-txn.processors.card-payments.lanes",
-                "KAFKATXN_PROCESSORS_CARDPAYMENTS_LANES"
+                "KAFKATXN_PROCESSORS_CARDPAYMENTS_LANES",
+                "KAFKA_TXN_PROCESSORS_CARD_PAYMENTS_LANES"
             })
     void allSpellingsOfABeanNameApply(String property) {
         Map<String, Object> values = Map.of(property, "0");
