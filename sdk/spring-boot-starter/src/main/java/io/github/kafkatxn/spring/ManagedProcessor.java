@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -142,12 +143,15 @@ public final class ManagedProcessor {
         next.start();
     }
 
-    /** Does not wait for the processor. */
+    /** Does not wait for the processor, and at most one second for its listeners, which might call System.exit. */
     void requestStop() {
         tracker.expectStop();
         Processor current = processor;
         if (current != null) {
-            current.stop();
+            // stop() calls the listeners, and System.exit in a listener would block the shutdown hook forever.
+            CompletableFuture.runAsync(current::stop, this::startThread)
+                    .completeOnTimeout(null, 1, TimeUnit.SECONDS)
+                    .join();
         }
     }
 

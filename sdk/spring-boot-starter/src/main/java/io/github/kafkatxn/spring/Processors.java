@@ -21,7 +21,8 @@ import org.springframework.core.env.Environment;
 
 /**
  * The bean that contains all processors of the application. They start in the last phase of the application context,
- * and stop in its first phase, while the beans that their transforms use still work. Thread-safe.
+ * and stop in its first phase (the stop begins at the {@code ContextClosedEvent}), while the beans that their
+ * transforms use still work. Thread-safe.
  */
 public final class Processors implements SmartLifecycle {
     private final Map<String, ManagedProcessor> all = new TreeMap<>();
@@ -53,7 +54,7 @@ public final class Processors implements SmartLifecycle {
     private static Binder binder(Environment environment, String name) {
         ConfigurationPropertyName prefix = prefix(name);
         ConfigurationPropertyName dashed = prefix.getParent()
-                .append(DataObjectPropertyName.toDashedForm(name).replaceAll("^-+|[^a-z0-9-]", ""));
+                .append(DataObjectPropertyName.toDashedForm(name).replaceAll("^[^a-z0-9]+|[^a-z0-9-]", ""));
         List<ConfigurationPropertySource> sources = new ArrayList<>();
         for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
             sources.add(source);
