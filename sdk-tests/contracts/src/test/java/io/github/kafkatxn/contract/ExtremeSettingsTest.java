@@ -6,9 +6,12 @@ import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.Topic;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
@@ -52,9 +55,13 @@ class ExtremeSettingsTest extends ProcessorContract {
         assertCopied(topics);
     }
 
-    /** Otherwise the producer would send a record batch for each record. */
+    /**
+     * A producer keeps {@code batch.size} bytes for each partition to which it has sent. If that exceeded its buffer,
+     * it would send a record batch for each record.
+     */
     @Test
-    void aProducerHasMemoryForARecordBatchOfEachOutputPartition() {
+    void aProducerHasASmallRecordBatchForEachOfManyOutputPartitions() {
+        Set<Integer> batchSizes = ConcurrentHashMap.newKeySet();
         Topics topics = topics(1);
         Topic<String, String> out = strings(topic("many", 160));
         ProcessorEvents events = new ProcessorEvents();
@@ -70,6 +77,8 @@ class ExtremeSettingsTest extends ProcessorContract {
                     }
                 })
                 .producerProperty("linger.ms", 10_000)
+                .producerProperty("interceptor.classes", BatchSizeInterceptor.class.getName())
+                .producerProperty(BatchSizeInterceptor.SIZES, batchSizes)
                 .on(
                         topics.input(),
                         (record, outputs) -> IntStream.range(0, 480)
@@ -85,5 +94,29 @@ class ExtremeSettingsTest extends ProcessorContract {
                 .as("waits for memory")
                 .containsOnly(0.0);
         assertThat(events.outages()).isEmpty();
+        assertThat(batchSizes).as("the default of Kafka").containsExactly(16_384);
+    }
+
+    /** Collects the {@code batch.size} of each producer that sends a record. */
+    public static final class BatchSizeInterceptor implements ProducerInterceptor<byte[], byte[]> {
+        static final String SIZES = "test.sizes";
+
+        private Runnable collect = () -> {};
+
+        @Override
+        @SuppressWarnings("unchecked")
+        public void configure(Map<String, ?> configs) {
+            Set<Object> sizes = (Set<Object>) Objects.requireNonNull(configs.get(SIZES));
+            collect = () -> sizes.add(configs.get("batch.size"));
+        }
+
+        @Override
+        public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
+            collect.run();
+            return record;
+        }
+
+        @Override
+        public void close() {}
     }
 }

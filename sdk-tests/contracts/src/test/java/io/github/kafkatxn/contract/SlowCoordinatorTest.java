@@ -10,8 +10,15 @@ import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.ProcessorListener.Settlement;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -178,6 +185,47 @@ class SlowCoordinatorTest extends ProcessorContract {
 
         feedAll(topics, 1);
         assertExactlyOnce(topics);
+    }
+
+    /** Another member commits the offset of one partition, before this member knows that it has lost the partition. */
+    @Test
+    void aSmallerOffsetOfOnePartitionProvesAnAbortedTransaction() {
+        Topics topics = topics(2);
+        ProcessorEvents events = new ProcessorEvents();
+        CountDownLatch transformed = new CountDownLatch(2);
+        start(withShortTransactionTimeout(settings(topics, Protocol.CLASSIC, events))
+                .on(topics.input(), (record, outputs) -> {
+                    topics.copy().transform(record, outputs);
+                    transformed.countDown();
+                }));
+        probe().awaitCommittedOffset(topics.group(), topics.partition(0), 0);
+        probe().awaitCommittedOffset(topics.group(), topics.partition(1), 0);
+        FaultRule lost =
+                target.cluster().faults().on(ApiKey.END_TXN).everyTime().dropBeforeHandling();
+        feedAll(topics, 1);
+        await(transformed);
+        // After the next abort, both records share a transaction.
+        int aborts = events.settlements().size();
+        eventually("an abort").until(() -> events.settlements().size() > aborts);
+        FaultRule offsets =
+                target.cluster().faults().on(ApiKey.OFFSET_FETCH).everyTime().hold();
+        offsets.awaitHit();
+        lost.remove();
+
+        Map<String, Object> config = new HashMap<>(target.adminConfig());
+        config.put("transactional.id", unique("other"));
+        try (var other = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            other.initTransactions();
+            other.beginTransaction();
+            other.sendOffsetsToTransaction(
+                    Map.of(topics.partition(0), new OffsetAndMetadata(1)),
+                    Calls.groupMetadata(topics.group(), -1, "", Optional.empty()));
+            other.commitTransaction();
+        }
+        offsets.remove();
+
+        eventually("both records").until(() -> events.processed() == 2);
+        assertEachOnce(topics);
     }
 
     private static ProcessorBuilder<ExactlyOnceProcessor> withShortTransactionTimeout(
