@@ -17,6 +17,8 @@
   <modules>
     <module>spring-boot-4.0</module>
     <module>spring-boot-4.1</module>
+    <module>quarkus</module>
+    <module>micronaut</module>
   </modules>
 
   <properties>
@@ -103,15 +105,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- mvn -Pframeworks -pl :kafka-txn-quarkus,:kafka-txn-micronaut -am test -Dtest='*PaymentsTest' -Dsurefire.failIfNoSpecifiedTests=false -->
-      <id>frameworks</id>
-      <modules>
-        <module>quarkus</module>
-        <module>micronaut</module>
-      </modules>
-    </profile>
-  </profiles>
 </project>
