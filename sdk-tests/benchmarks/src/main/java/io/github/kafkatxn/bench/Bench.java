@@ -8,9 +8,9 @@ final class Bench {
             Arguments: [ROUNDS] BENCHMARK...
             ROUNDS is from 1 to 99, default 5. Times are for 5 rounds on 2 cores.
 
-            frontier   compares ExactlyOnceProcessor with plain clients, Kafka Streams and spring-kafka, 12 minutes.
+            frontier   compares ExactlyOnceProcessor with plain clients, Kafka Streams and spring-kafka, 13 minutes.
                        Name parts of it to run only those:
-                       full      highest records/s, 3 minutes
+                       full      highest records/s, 4 minutes
                        rate      latency and broker CPU at 50, 2,000 and 20,000 records/s, 6 minutes
                        poison    records/s with 1 % bad records and a dead-letter topic, 1 minute
                        parallel  records/s of a transform that waits 5 ms, parallelism(100), 1 minute

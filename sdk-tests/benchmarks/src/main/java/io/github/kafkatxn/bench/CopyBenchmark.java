@@ -21,6 +21,11 @@ final class CopyBenchmark {
     private static final List<Integer> RATES = List.of(50, 2_000, 20_000);
     private static final int RECORDS = 3_000_000;
 
+    /**
+     * At full speed, the JIT compiler uses one core for about a minute. That slows down copies with several threads.
+     */
+    private static final int WARM_UPS = 3;
+
     /** The copies in the chart, and their titles. */
     private static final Map<String, String> TITLES = titles();
 
@@ -76,7 +81,7 @@ final class CopyBenchmark {
         String input = broker.newInput(RECORDS, 0);
         Map<String, Callable<Long>> candidates = new LinkedHashMap<>();
         all().forEach((name, copy) -> candidates.put(name, () -> Throughput.ofConsumerGroup(broker, copy, input)));
-        Rounds<Long> measured = Rounds.run("records/s", rounds, candidates);
+        Rounds<Long> measured = Rounds.run("records/s", WARM_UPS, rounds, candidates);
         broker.deleteTopic(input);
         for (String peer : peers().keySet()) {
             report("full %s %.2f", peer, measured.ratio(PROCESSOR, peer, Long::doubleValue));

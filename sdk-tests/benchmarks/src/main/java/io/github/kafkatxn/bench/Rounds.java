@@ -17,21 +17,28 @@ import java.util.function.ToDoubleFunction;
  */
 record Rounds<T>(Map<String, List<T>> results) {
 
+    /** Measures all candidates in each round, after one round that only warms up. */
+    static <T> Rounds<T> run(String title, int rounds, Map<String, Callable<T>> candidates) throws Exception {
+        return run(title, 1, rounds, candidates);
+    }
+
     /**
-     * Measures all candidates in each round. The first round only warms up.
+     * Measures all candidates in each round.
      *
      * @param title names the measurement in the progress lines
+     * @param warmUps the number of rounds before the measured ones
      */
-    static <T> Rounds<T> run(String title, int rounds, Map<String, Callable<T>> candidates) throws Exception {
+    static <T> Rounds<T> run(String title, int warmUps, int rounds, Map<String, Callable<T>> candidates)
+            throws Exception {
         Map<String, List<T>> results = new HashMap<>();
         List<Map.Entry<String, Callable<T>>> order = new ArrayList<>(candidates.entrySet());
-        for (int round = 0; round <= rounds; round++) {
+        for (int round = 1 - warmUps; round <= rounds; round++) {
             for (Map.Entry<String, Callable<T>> candidate : order) {
                 String name = candidate.getKey();
                 T result = candidate.getValue().call();
                 System.out.printf(
                         "%s, %s, %s: %s%n",
-                        title, round == 0 ? "warm-up" : "round " + round + " of " + rounds, name, result);
+                        title, round <= 0 ? "warm-up" : "round " + round + " of " + rounds, name, result);
                 if (round > 0) {
                     results.computeIfAbsent(name, key -> new ArrayList<>()).add(result);
                 }
