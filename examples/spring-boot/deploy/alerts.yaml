@@ -17,6 +17,15 @@ groups:
         annotations:
           summary: No instance runs the processor {{ $labels.processor }}.
           description: Read its state in /actuator/health. It may be paused, or wait for the brokers.
+      - alert: KafkaTxnBrokersUnreachable
+        # Without brokers, the lag keeps its last value. A connected consumer always receives responses to heartbeats.
+        expr: rate(kafka_consumer_response_total{processor=~".+"}[5m]) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: No broker responds to the processor {{ $labels.processor }} on {{ $labels.instance }}.
+          description: Check the brokers and the network. The processor continues when the brokers respond again.
       - alert: KafkaTxnLagGrows
         expr: >-
           sum by (job, processor) (kafka_txn_lag_records) > 100

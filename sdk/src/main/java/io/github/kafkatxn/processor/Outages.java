@@ -21,6 +21,10 @@ public final class Outages {
      * outages too. Serdes throw them if a schema registry is unavailable or overloaded. Confluent's
      * {@code RestClientException} is an outage if its HTTP status is 401, 408, 429 or 5xx.
      *
+     * <p>The exceptions of Spring's HTTP clients and of Feign for the statuses 429, 502, 503 and 504 are outages, and
+     * so is the {@code ServiceUnavailableException} of Jakarta REST. So are the timeouts and connection errors of
+     * Spring Data.
+     *
      * @param exception what a transform threw, or one of its causes
      * @return whether to wait for the other system
      */

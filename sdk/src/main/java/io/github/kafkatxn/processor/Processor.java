@@ -226,7 +226,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
             if (!lanes.stream().allMatch(Lane::hasEnded)) {
                 LOG.error(
                         "{}: some threads still run after the shutdown timeout, probably because a transform "
-                                + "ignores its interrupt. Their outputs are not committed",
+                                + "ignores its interrupt or a listener blocks. Their outputs are not committed",
                         settings.name);
             }
         } catch (InterruptedException e) {

@@ -53,7 +53,9 @@ public final class ProcessorBuilder<P extends Processor> {
     Duration transformTimeout = Duration.ofMinutes(5);
     Duration shutdownTimeout = Duration.ofSeconds(30);
     Duration giveUpAfter = Duration.ofDays(365);
-    Predicate<Throwable> outage = Outages::isOutage;
+
+    @Nullable
+    Predicate<Throwable> outage;
 
     ProcessorBuilder(String bootstrapServers, String groupId, boolean shareGroup, Function<Settings, P> create) {
         this.create = create;
@@ -260,13 +262,15 @@ public final class ProcessorBuilder<P extends Processor> {
      *
      * <p>The processor calls the predicate with the exception that a transform or serde threw, then with each of its
      * causes. This replaces the default, which is {@link Outages#isOutage}. To extend it, use {@code e ->
-     * Outages.isOutage(e) || e instanceof MyException}.
+     * Outages.isOutage(e) || e instanceof MyException}. After several calls of this method, an exception is an outage
+     * if one of the predicates matches.
      *
      * @param predicate returns true for an outage; must be thread-safe
      * @return this
      */
     public ProcessorBuilder<P> outage(Predicate<Throwable> predicate) {
-        this.outage = Objects.requireNonNull(predicate, "outage");
+        Objects.requireNonNull(predicate, "outage");
+        this.outage = outage == null ? predicate : outage.or(predicate);
         return this;
     }
 

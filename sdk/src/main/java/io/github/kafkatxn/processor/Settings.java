@@ -108,7 +108,7 @@ final class Settings {
         this.shutdownTimeout = builder.shutdownTimeout;
         this.giveUpAfter = builder.giveUpAfter;
         this.maxAttempts = builder.maxAttempts;
-        this.outage = builder.outage;
+        this.outage = Objects.requireNonNullElse(builder.outage, Outages::isOutage);
         this.listeners = List.copyOf(builder.listeners);
         this.consumerProperties = Map.copyOf(consumerProperties);
         this.offsetReset = offsetReset;

@@ -10,11 +10,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.apache.kafka.clients.CommonClientConfigs;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Builds processors. Each source overrides the one before: {@code spring.kafka.*}, definition, properties, customizers.
  */
 final class ProcessorFactory {
+    private static final Logger LOG = LoggerFactory.getLogger(Processors.class);
+
     private final ClientProperties clients;
     private final GroupIds groupIds;
     private final Instrumentation instrumentation;
@@ -57,9 +61,26 @@ final class ProcessorFactory {
         ProcessorBuilder<?> builder = properties.shareGroup()
                 ? ShareProcessor.builder(servers, groupId)
                 : ExactlyOnceProcessor.builder(servers, groupId);
-        consumer.forEach(builder::consumerProperty);
-        clients.producer(name).forEach(builder::producerProperty);
+        withoutJsonSettings(name, consumer).forEach(builder::consumerProperty);
+        withoutJsonSettings(name, clients.producer(name)).forEach(builder::producerProperty);
         return builder;
+    }
+
+    /** These settings are for listeners and templates. They would override the type of the serde of a topic. */
+    private static Map<String, Object> withoutJsonSettings(String name, Map<String, Object> properties) {
+        List<String> ignored = properties.keySet().stream()
+                .filter(key -> key.startsWith("spring.json."))
+                .toList();
+        if (!ignored.isEmpty()) {
+            LOG.info(
+                    "{}: ignoring {} of spring.kafka.*. If the serdes of the processor need them, set them in"
+                            + " kafka-txn.processors.{}.client-properties",
+                    name,
+                    ignored,
+                    name);
+            ignored.forEach(properties::remove);
+        }
+        return properties;
     }
 
     /** After the shutdown phase, Spring closes the beans that a transform may still use. */

@@ -28,8 +28,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param parallelism Number of transforms that a lane runs at the same time. Defaults to 1.
  * @param order Records that wait for each other if parallelism is above 1. Defaults to key.
  * @param maxAttempts Maximum number of calls of the transform for a record that fails. Defaults to 3.
- * @param outageExceptions Exceptions that mean an outage of another system, in addition to the default ones. Replaces
- *     the outage predicate of the definition.
+ * @param outageExceptions Exceptions that mean an outage of another system, in addition to the default ones and those
+ *     of the definition.
  * @param commitInterval Minimum time between two commits of a lane. Defaults to 10ms.
  * @param transformTimeout Maximum time for one call of a transform. Defaults to 5m.
  * @param giveUpAfter Duration of an outage after which the processor stops. Defaults to 365d.
@@ -65,6 +65,8 @@ public record ProcessorProperties(
         @DefaultValue Map<String, String> producerProperties) {
 
     void applyTo(ProcessorBuilder<?> builder) {
+        requireResolved("group-id", groupId);
+        requireResolved("instance", instance);
         PropertyMapper map = PropertyMapper.get();
         map.from(deadLetterTopic).to(builder::deadLetterTopic);
         map.from(instance).to(builder::instance);
@@ -91,5 +93,13 @@ public record ProcessorProperties(
         clientProperties.forEach(builder::clientProperty);
         consumerProperties.forEach(builder::consumerProperty);
         producerProperties.forEach(builder::producerProperty);
+    }
+
+    /** Spring Boot keeps the text of a placeholder without a value. As a group id, it would start a new group. */
+    private static void requireResolved(String name, @Nullable String value) {
+        if (value != null && value.contains("${")) {
+            throw new IllegalArgumentException(
+                    name + "=" + value + " contains a placeholder without a value. Set that variable or property");
+        }
     }
 }

@@ -35,8 +35,10 @@ public final class Processors implements SmartLifecycle {
             Environment environment) {
         for (String key : properties.keySet()) {
             if (definitions.keySet().stream().noneMatch(name -> prefix(name).equals(prefix(key)))) {
-                throw new IllegalArgumentException("kafka-txn.processors." + key
-                        + " does not match a ProcessorDefinition bean. The beans are " + definitions.keySet());
+                throw new IllegalArgumentException(
+                        "kafka-txn.processors." + key
+                                + " does not match a ProcessorDefinition bean. The beans are " + definitions.keySet()
+                                + ". Correct the name. If the bean exists only in a profile, move its properties to that profile");
             }
         }
         // The map has a separate entry for each spelling of a name, so this binds the properties of each bean again.

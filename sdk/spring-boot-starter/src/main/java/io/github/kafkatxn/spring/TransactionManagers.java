@@ -7,6 +7,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,26 +39,35 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
 
     private record Managed(DataSource dataSource, PlatformTransactionManager manager) {}
 
-    private final List<Managed> all = new ArrayList<>();
+    private final ListableBeanFactory beans;
+    private final Set<PlatformTransactionManager> tracked = ConcurrentHashMap.newKeySet();
+    private volatile List<Managed> all;
 
     TransactionManagers(ListableBeanFactory beans) {
+        this.beans = beans;
+        this.all = search();
+    }
+
+    private List<Managed> search() {
+        List<Managed> found = new ArrayList<>();
         // A search for a subtype would miss a bean that is declared with the interface and does not exist yet.
         Collection<TransactionManager> managers = ofType(beans, TransactionManager.class);
         // JPA comes first, because JdbcTemplate joins a transaction of JPA, but JPA does not join one of JDBC.
         for (TransactionManager manager : managers) {
             if (HAS_JPA && manager instanceof JpaTransactionManager jpa) {
-                add(jpa.getDataSource(), jpa);
+                add(found, jpa.getDataSource(), jpa);
             }
         }
         for (TransactionManager manager : managers) {
             if (manager instanceof DataSourceTransactionManager jdbc) {
-                add(jdbc.getDataSource(), jdbc);
+                add(found, jdbc.getDataSource(), jdbc);
             }
         }
         // Spring Boot creates no JdbcTransactionManager if Kafka has a manager, or if no data source is primary.
         if (managers.stream().allMatch(KafkaTransactionManager.class::isInstance)) {
-            ofType(beans, DataSource.class).forEach(each -> add(each, new JdbcTransactionManager(each)));
+            ofType(beans, DataSource.class).forEach(each -> add(found, each, new JdbcTransactionManager(each)));
         }
+        return found;
     }
 
     private static <T> Collection<T> ofType(ListableBeanFactory beans, Class<T> type) {
@@ -64,22 +75,28 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
     }
 
     /** The parameter has an interface type, so that the JVM can verify this class without JPA. */
-    private void add(@Nullable DataSource dataSource, PlatformTransactionManager manager) {
-        if (dataSource instanceof AbstractRoutingDataSource) {
-            LOG.warn(
-                    "JdbcTransform and the outbox use only the default target of the routing DataSource {}. If it chooses a tenant, give each tenant's database its own transaction manager, JdbcTransform and Outbox",
-                    dataSource.getClass().getName());
-        }
+    private void add(List<Managed> found, @Nullable DataSource dataSource, PlatformTransactionManager manager) {
         if (dataSource != null) {
-            all.add(new Managed(dataSource, manager));
-            OpenTransaction.track((AbstractPlatformTransactionManager) manager, dataSource);
+            found.add(new Managed(dataSource, manager));
+            if (tracked.add(manager)) {
+                OpenTransaction.track((AbstractPlatformTransactionManager) manager, dataSource);
+            }
         }
     }
 
-    /** Warns about Hibernate's multi-tenancy. Runs late, because JPA may start in the background. */
+    /**
+     * Searches again, and warns about tenants. The first search misses the manager of JPA if an entity listener injects
+     * the outbox, because Spring is then still creating that manager.
+     */
     @Override
     public void afterSingletonsInstantiated() {
+        all = search();
         for (Managed each : all) {
+            if (each.dataSource instanceof AbstractRoutingDataSource) {
+                LOG.warn(
+                        "JdbcTransform and the outbox use only the default target of the routing DataSource {}. If it chooses a tenant, give each tenant's database its own transaction manager, JdbcTransform and Outbox",
+                        each.dataSource.getClass().getName());
+            }
             if (HAS_JPA
                     && each.manager instanceof JpaTransactionManager jpa
                     && hasTenants(Objects.requireNonNull(jpa.getEntityManagerFactory()))) {

@@ -69,6 +69,8 @@ class ConfigurationTest {
             preflight-timeout=0s                     | preflight timeout PT0S
             at-least-once=true                       | is for share groups
             instance=                                | instance must not be empty
+            instance=${POD}                          | instance=${POD} contains a placeholder without a value
+            group-id=${GROUP}                        | group-id=${GROUP} contains a placeholder without a value
             dead-letter-topic=orders                 | is also an input topic
             dead-leter-topic=orders-dead             | dead-leter-topic] were left unbound
             client-properties.request.timeout.ms=x   | request.timeout.ms

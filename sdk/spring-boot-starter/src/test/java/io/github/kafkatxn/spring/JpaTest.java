@@ -11,18 +11,23 @@ import io.github.kafkatxn.jdbc.Database;
 import io.github.kafkatxn.jdbc.JdbcTransform;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import jakarta.persistence.Entity;
+import jakarta.persistence.EntityListeners;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import jakarta.persistence.LockModeType;
+import jakarta.persistence.PostPersist;
 import jakarta.persistence.PostUpdate;
 import jakarta.persistence.Version;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -67,6 +72,20 @@ class JpaTest {
         });
     }
 
+    /** Spring creates the listener, and thus the outbox, while it creates the transaction manager of JPA. */
+    @Test
+    void anEntityListenerMayInjectTheOutbox(ReferenceCluster kafka) {
+        application(kafka).withPropertyValues("kafka-txn.outbox.name=outbox").run(context -> {
+            EntityManager entities =
+                    SharedEntityManagerCreator.createSharedEntityManager(context.getBean(EntityManagerFactory.class));
+
+            context.getBean(TransactionTemplate.class).executeWithoutResult(status -> entities.persist(new Receipt()));
+
+            eventually().until(() -> !kafka.records("orders").isEmpty());
+            assertThat(kafka.records("orders")).extracting(TopicRecord::value).containsExactly("receipt");
+        });
+    }
+
     private static ApplicationContextRunner application(ReferenceCluster kafka) {
         kafka.createTopics("orders:1");
         return DatabaseTest.withJpa()
@@ -88,6 +107,27 @@ class JpaTest {
 
     @AutoConfigurationPackage
     static class Entities {}
+
+    @Entity(name = "receipt")
+    @EntityListeners(ReceiptListener.class)
+    static class Receipt {
+        @Id
+        int id = 1;
+    }
+
+    static class ReceiptListener {
+        private final @Nullable OutboxTemplate outbox;
+
+        /** The other tests of this package have no outbox. */
+        ReceiptListener(ObjectProvider<OutboxTemplate> outbox, Environment environment) {
+            this.outbox = environment.containsProperty("kafka-txn.outbox.name") ? outbox.getObject() : null;
+        }
+
+        @PostPersist
+        void stored(Receipt receipt) {
+            Objects.requireNonNull(outbox).send(ORDERS, "k", "receipt");
+        }
+    }
 
     @Entity(name = "wallet")
     static class Wallet {

@@ -21,12 +21,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.springframework.boot.health.contributor.Status;
+import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.core.KafkaTemplate;
 
 /** Starts, stops, pauses and failures, and how health reports them. */
 @Execution(ExecutionMode.CONCURRENT) // Each test has its own topics and group, and mostly waits.
@@ -217,6 +220,48 @@ abstract class LifecycleContract {
         shop.application(shop.pay)
                 .withPropertyValues("spring.application.name=other-" + shop.name)
                 .run(context -> shop.awaitValues(shop.payments, "paid 1", "paid 1"));
+    }
+
+    @Test
+    void outageExceptionsKeepThePredicateOfTheDefinition() {
+        ProcessorDefinition closed = failsWhile(new AtomicBoolean(true), new IllegalStateException("closed"));
+        shop.application(processor -> closed.define(processor.outage(IllegalStateException.class::isInstance)))
+                .withPropertyValues("kafka-txn.processors.payments.outage-exceptions=java.lang.ArithmeticException")
+                .run(context -> {
+                    shop.produce(shop.orders, "1");
+                    eventually()
+                            .until(
+                                    payments(context)::status,
+                                    status -> status.outage() != null || status.state() == State.FAILED);
+                    assertThat(payments(context).state()).isEqualTo(State.RUNNING);
+                });
+    }
+
+    /** The steps of the migration guide. */
+    @Test
+    void aProcessorContinuesWhereATransactionalListenerHasStopped() throws Exception {
+        var application = shop.application(shop.pay)
+                .withPropertyValues(
+                        "spring.kafka.consumer.group-id=" + shop.name,
+                        "spring.kafka.consumer.auto-offset-reset=earliest",
+                        "spring.kafka.producer.transaction-id-prefix=" + shop.name + "-",
+                        "kafka-txn.processors.payments.group-id=" + shop.name);
+        shop.produce(shop.orders, "1");
+        application
+                .withPropertyValues("kafka-txn.processors.payments.auto-startup=false", "shop=" + shop.name)
+                .withUserConfiguration(OldListener.class)
+                .run(context -> shop.awaitValues(shop.payments, "listener 1"));
+        shop.produce(shop.orders, "2");
+
+        application.run(context -> shop.awaitValues(shop.payments, "listener 1", "paid 2"));
+    }
+
+    record OldListener(KafkaTemplate<String, String> template) {
+        @KafkaListener(topics = "${shop}-orders")
+        void onOrder(ConsumerRecord<String, String> order) {
+            template.send(order.topic().replace("orders", "payments"), order.key(), "listener " + order.value())
+                    .join();
+        }
     }
 
     private ProcessorDefinition failsWhile(AtomicBoolean broken, RuntimeException failure) {

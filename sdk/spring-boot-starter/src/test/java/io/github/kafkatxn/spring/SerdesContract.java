@@ -38,7 +38,22 @@ abstract class SerdesContract {
         assertRoundTrip(
                 invoices,
                 new Invoice(250),
-                "spring.kafka.consumer.properties.spring.json.trusted.packages=io.github.kafkatxn.spring");
+                "kafka-txn.processors.payments.client-properties.spring.json.trusted.packages=io.github.kafkatxn.spring");
+    }
+
+    @Test
+    void theJsonSettingsOfListenersDoNotApply() {
+        Topic<String, Invoice> invoices = Topic.of(
+                "typed-invoices",
+                Serdes::String,
+                () -> new JacksonJsonSerde<>(Invoice.class).noTypeInfo().ignoreTypeHeaders());
+
+        assertRoundTrip(
+                invoices,
+                new Invoice(250),
+                "spring.kafka.consumer.properties.spring.json.trusted.packages=*",
+                "spring.kafka.consumer.properties.spring.json.value.default.type=java.util.HashMap",
+                "spring.kafka.producer.properties.spring.json.add.type.headers=true");
     }
 
     @Test

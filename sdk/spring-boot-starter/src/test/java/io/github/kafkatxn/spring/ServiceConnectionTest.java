@@ -4,8 +4,11 @@ import static io.github.kafkatxn.spring.TestApplications.ORDERS;
 import static io.github.kafkatxn.spring.TestApplications.PAY;
 import static io.github.kafkatxn.spring.TestApplications.PAYMENTS;
 import static io.github.kafkatxn.spring.TestApplications.application;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.junit.WithKafka;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -33,6 +36,40 @@ class ServiceConnectionTest {
                         shop.awaitValues(PAYMENTS, "paid 1");
                     }
                 });
+    }
+
+    /** Needs no Docker: Spring Boot receives a container object whose brokers are the reference cluster. */
+    @Test
+    @WithKafka
+    void aProcessorUsesTheAddressOfTheContainer(ReferenceCluster kafka) {
+        application(kafka, PAY)
+                .withPropertyValues("spring.kafka.bootstrap-servers=wrong.invalid:9092")
+                .withConfiguration(AutoConfigurations.of(ServiceConnectionAutoConfiguration.class))
+                .withBean("cluster", String.class, kafka::bootstrapServers)
+                .withUserConfiguration(ContainerWithoutDocker.class)
+                .run(context -> {
+                    assertThat(context).hasNotFailed();
+                    kafka.produce("orders", "a", "1");
+                    kafka.awaitLagZero("shop.payments");
+                });
+    }
+
+    static class ContainerWithoutDocker {
+        @Bean
+        @ServiceConnection
+        KafkaContainer kafka(String cluster) {
+            return new KafkaContainer("apache/kafka:4.4.0") {
+                @Override
+                public boolean isRunning() {
+                    return true;
+                }
+
+                @Override
+                public String getBootstrapServers() {
+                    return cluster;
+                }
+            };
+        }
     }
 
     static class Containers {

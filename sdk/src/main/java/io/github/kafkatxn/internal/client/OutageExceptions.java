@@ -10,6 +10,10 @@ import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLRecoverableException;
 import java.sql.SQLTransientException;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.apache.kafka.common.errors.DisconnectException;
 import org.apache.kafka.common.errors.ThrottlingQuotaExceededException;
@@ -34,6 +38,17 @@ public final class OutageExceptions {
     private static final List<String> HTTP_CLIENTS =
             List.of("jdk.internal.net.http.", "okhttp3.", "org.apache.http.", "org.apache.hc.");
 
+    /** The exceptions of Spring's HTTP clients, Feign and Jakarta REST for the statuses 429, 502, 503 and 504. */
+    private static final Pattern HTTP_STATUSES = Pattern.compile(
+            "(org\\.springframework\\.web|feign)\\..*\\$(TooManyRequests|BadGateway|ServiceUnavailable|GatewayTimeout)"
+                    + "|jakarta\\.ws\\.rs\\.ServiceUnavailableException");
+
+    /** Spring Data translates the timeouts and connection errors of Redis, MongoDB and other stores to these. */
+    private static final Set<String> SPRING_DATA = Set.of(
+            "org.springframework.dao.QueryTimeoutException",
+            "org.springframework.dao.DataAccessResourceFailureException",
+            "org.springframework.dao.TransientDataAccessResourceException");
+
     private OutageExceptions() {}
 
     /**
@@ -55,6 +70,8 @@ public final class OutageExceptions {
                 || exception instanceof SQLNonTransientConnectionException
                 || exception instanceof SQLRecoverableException
                 || isSchemaRegistryOutage(exception)
+                || HTTP_STATUSES.matcher(exception.getClass().getName()).matches()
+                || isSpringDataOutage(exception)
                 || (exception instanceof IOException && isHttpClientOutage(exception))
                 || (exception instanceof SQLException sql && hasState(sql, SQL_STATES));
     }
@@ -81,6 +98,15 @@ public final class OutageExceptions {
             // Other libraries have an exception with the same name.
             return false;
         }
+    }
+
+    /** For SQL, the state decides, because Spring also uses these classes for some errors that a record causes. */
+    private static boolean isSpringDataOutage(Throwable exception) {
+        return Stream.<Class<?>>iterate(exception.getClass(), Objects::nonNull, Class::getSuperclass)
+                        .anyMatch(type -> SPRING_DATA.contains(type.getName()))
+                && Stream.iterate(exception, Objects::nonNull, Throwable::getCause)
+                        .limit(20)
+                        .noneMatch(SQLException.class::isInstance);
     }
 
     private static boolean hasState(SQLException exception, List<String> prefixes) {
