@@ -98,7 +98,7 @@ final class ShareInput implements Input {
     private Map<RecordId, BufferedRecord> acquired = new LinkedHashMap<>();
 
     /**
-     * Records with one delivery left. They may have crashed other members, so this lane processes them one at a time.
+     * Records with few deliveries left. They may have crashed other members, so this lane processes them one at a time.
      */
     private final ArrayDeque<BufferedRecord> deliveredOften = new ArrayDeque<>();
 
@@ -161,15 +161,7 @@ final class ShareInput implements Input {
             }
             List<BufferedRecord> records = new ArrayList<>();
             for (ConsumerRecord<byte[], byte[]> record : polled) {
-                BufferedRecord buffered = buffer(record);
-                int deliveries = deliveries(record);
-                if (deliveries >= settings.maxDeliveries) {
-                    lane.failures.reject(buffered, new KafkaException("delivered " + deliveries + REASONS));
-                } else if (deliveries > 1 && deliveries == settings.maxDeliveries - 1 && canRenew) {
-                    deliveredOften.add(buffered);
-                } else {
-                    records.add(buffered);
-                }
+                admit(record, records);
             }
             lockedSince = start;
             lockNanos = TimeUnit.MILLISECONDS.toNanos(
@@ -181,6 +173,27 @@ final class ShareInput implements Input {
             throw new InterruptedException();
         } catch (KafkaException e) {
             pollFailed(e);
+        }
+    }
+
+    /**
+     * Buffers a new record, and adds it to {@code ready} unless the broker has delivered it often.
+     *
+     * <p>If one record crashes every member, the others must be committed before they run out of deliveries. So the
+     * lane processes them one at a time: in one delivery in order, and in the next delivery in reverse order.
+     */
+    private void admit(ConsumerRecord<byte[], byte[]> record, List<BufferedRecord> ready) {
+        BufferedRecord buffered = buffer(record);
+        int deliveries = deliveries(record);
+        int left = settings.maxDeliveries - deliveries;
+        if (left <= 0) {
+            lane.failures.reject(buffered, new KafkaException("delivered " + deliveries + REASONS));
+        } else if (left > 2 || deliveries == 1 || !canRenew) {
+            ready.add(buffered);
+        } else if (left == 2) {
+            deliveredOften.addLast(buffered);
+        } else {
+            deliveredOften.addFirst(buffered);
         }
     }
 
@@ -208,8 +221,7 @@ final class ShareInput implements Input {
             request = requests.poll();
         }
         if (!deliveredOften.isEmpty() && acquired.size() == deliveredOften.size() && inTransaction.isEmpty()) {
-            // In reverse order. If the first record crashes every member, the others are processed before it.
-            lane.transforms.add(List.of(deliveredOften.removeLast()));
+            lane.transforms.add(List.of(deliveredOften.removeFirst()));
         }
     }
 
@@ -226,6 +238,7 @@ final class ShareInput implements Input {
         }
         Map<RecordId, BufferedRecord> before = acquired;
         acquired = new LinkedHashMap<>();
+        List<BufferedRecord> ready = new ArrayList<>();
         try {
             for (BufferedRecord record : before.values()) {
                 if (record != renewed) {
@@ -243,7 +256,7 @@ final class ShareInput implements Input {
                 if (known != null) {
                     acquired.put(RecordId.of(record), known);
                 } else {
-                    lane.transforms.add(List.of(buffer(record)));
+                    admit(record, ready);
                 }
             }
         } catch (InterruptException e) {
@@ -255,6 +268,7 @@ final class ShareInput implements Input {
                     before.size(),
                     e);
         }
+        lane.transforms.add(ready);
         lockedSince = start;
         before.keySet().removeAll(acquired.keySet());
         drop(before.values());
@@ -370,32 +384,49 @@ final class ShareInput implements Input {
     public void committed(TransactionContents batch) {
         inTransaction.remove(batch);
         if (lane.guarantee() == Guarantee.AT_LEAST_ONCE) {
-            requests.add(() -> acknowledgeCommitted(batch));
+            requests.add(() -> acknowledgeCommitted(batch.records));
         }
         commits.remove(batch.last.keySet());
     }
 
-    private void acknowledgeCommitted(TransactionContents batch) {
+    private void acknowledgeCommitted(List<BufferedRecord> records) {
+        List<BufferedRecord> lost = new ArrayList<>();
+        List<BufferedRecord> locked = new ArrayList<>();
+        records.forEach(record -> (acquired.remove(RecordId.of(record.input), record) ? locked : lost).add(record));
+        if (!lost.isEmpty()) {
+            possibleDuplicates(lost, error(lockEnded()));
+        }
         try {
-            for (BufferedRecord record : batch.records) {
-                if (acquired.remove(RecordId.of(record.input)) != null) {
-                    consumer.acknowledge(record.input, typeOf(record));
-                }
+            locked.forEach(record -> consumer.acknowledge(record.input, typeOf(record)));
+            TxnError error = sendAcknowledgements().orElse(null);
+            if (error != null) {
+                possibleDuplicates(locked, error);
+                // The broker has probably released all records of these partitions. Each further commit would be a
+                // duplicate.
+                release(acquired.values().stream()
+                        .filter(record ->
+                                !record.transformed && error.partitions().containsKey(record.queue.partition))
+                        .toList());
             }
-            sendAcknowledgements().ifPresent(error -> possibleDuplicates(batch, error));
         } catch (KafkaException e) {
-            possibleDuplicates(batch, error(e));
+            possibleDuplicates(locked, error(e));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 
-    private void possibleDuplicates(TransactionContents batch, TxnError error) {
+    private void possibleDuplicates(List<BufferedRecord> records, TxnError error) {
+        if (records.isEmpty()) {
+            return;
+        }
         LOG.warn(
                 "{}: the outputs of {} records may exist twice, because the group may deliver the "
-                        + "records again: {}",
+                        + "records again. The first one is {}. Reason: {}",
                 lane,
-                batch.records.size(),
+                records.size(),
+                records.get(0),
                 error.cause().toString());
-        lane.notifyListeners(listener -> listener.onPossibleDuplicates(lane.number, batch.records.size(), error));
+        lane.notifyListeners(listener -> listener.onPossibleDuplicates(lane.number, records.size(), error));
     }
 
     /** Takes the records back from the aborted transaction. Releases those whose locks have ended. */
@@ -441,7 +472,7 @@ final class ShareInput implements Input {
     public Optional<Boolean> wasCommitted(TransactionContents batch) throws InterruptedException {
         takeBack(batch, record -> true);
         if (lane.guarantee() == Guarantee.AT_LEAST_ONCE) {
-            possibleDuplicates(batch, error(new TimeoutException("the coordinator did not answer the commit")));
+            possibleDuplicates(batch.records, error(new TimeoutException("the coordinator did not answer the commit")));
         }
         return Optional.of(false);
     }

@@ -9,6 +9,8 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.processor.Guarantee;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
@@ -73,6 +75,51 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
         eventually("a report of possible duplicates")
                 .until(() -> !events.possibleDuplicates().isEmpty());
         assertEachAtLeastOnce(topics);
+    }
+
+    /** The new leader knows no acquisition lock, so it delivers all unacknowledged records again. */
+    @Test
+    void aFailedAcknowledgementReleasesTheOtherRecordsOfThePartition() {
+        Topics topics = shareTopics(1);
+        feed(topics, 0, 20);
+        ProcessorEvents events = new ProcessorEvents();
+        FaultRule moved =
+                cluster().faults().on(ApiKey.SHARE_ACKNOWLEDGE).once().answerWith(Errors.NOT_LEADER_OR_FOLLOWER);
+
+        startShare(topics, withLongTimeouts(settings(topics)).listener(events), (record, outputs) -> {
+            if (record.offset() == 1 && record.deliveryCount().orElseThrow() == 1) {
+                // Only the release of the record ends this wait.
+                new CountDownLatch(1).await();
+            }
+            topics.copy().transform(record, outputs);
+        });
+        moved.awaitHit();
+
+        assertEachAtLeastOnce(topics);
+        assertThat(events.possibleDuplicates()).isNotEmpty();
+    }
+
+    @Test
+    void aRecordThatLosesItsLockDuringItsCommitIsAPossibleDuplicate() {
+        Topics topics = shareTopicsWithShortLocks();
+        ProcessorEvents events = new ProcessorEvents();
+        FaultRule commit = cluster().faults().on(ApiKey.END_TXN).hold();
+        AtomicInteger calls = new AtomicInteger();
+        feed(topics, 0, 1);
+        startShare(topics, withLongTimeouts(settings(topics)).listener(events), (record, outputs) -> {
+            calls.incrementAndGet();
+            topics.copy().transform(record, outputs);
+        });
+        commit.awaitHit();
+
+        FaultRule renewals =
+                cluster().faults().on(ApiKey.SHARE_ACKNOWLEDGE).everyTime().answerWith(Errors.INVALID_RECORD_STATE);
+        eventually("a second delivery").until(() -> calls.get() > 1);
+        renewals.remove();
+        commit.release();
+
+        eventually("a report of the duplicate")
+                .until(() -> !events.possibleDuplicates().isEmpty());
     }
 
     private void assertEachAtLeastOnce(Topics topics) {

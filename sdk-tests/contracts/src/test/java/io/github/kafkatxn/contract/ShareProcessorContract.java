@@ -167,6 +167,31 @@ abstract class ShareProcessorContract extends ShareContract {
         assertAllDone(topics);
     }
 
+    /** The transform is fast, so each crash comes before the commit of the earlier records. */
+    @Test
+    void aRecordThatCrashesEachInstanceIsTheOnlyDeadLetter() {
+        Topics topics = shareTopics(1);
+        feed(topics, 0, 9);
+        configure(topics, Map.of("share.delivery.count.limit", "10"));
+        ProcessorEvents events = new ProcessorEvents();
+
+        while (events.deadLetters().isEmpty()) {
+            ShareProcessor processor =
+                    startShare(topics, withLongTimeouts(settings(topics)).listener(events), (record, outputs) -> {
+                        if (record.offset() == 4) {
+                            throw new StackOverflowError();
+                        }
+                        topics.copy().transform(record, outputs);
+                    });
+            eventually("a crash or a dead letter")
+                    .until(() -> processor.stopReason().isPresent()
+                            || !events.deadLetters().isEmpty());
+        }
+
+        awaitOutputs(topics);
+        assertThat(probe().committedValues(topics.deadLetters())).containsExactly("0:0004");
+    }
+
     /** Such a record may crash each instance that receives it. */
     @Test
     void aRecordWithTooManyDeliveriesBecomesADeadLetterWithoutAnotherAttempt() {
