@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.processor.OutputTopics.NoAnswerException;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -13,6 +14,7 @@ import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.InvalidTimestampException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
@@ -26,12 +28,26 @@ import org.slf4j.LoggerFactory;
 final class TopicLimits {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
 
-    private record Limits(int maxBytes, boolean needsKey) {
+    /**
+     * The rules of one topic.
+     *
+     * @param maxAge how many milliseconds a timestamp may be in the past
+     * @param maxAhead how many milliseconds a timestamp may be in the future
+     */
+    private record Limits(int maxBytes, boolean needsKey, long maxAge, long maxAhead) {
         @Nullable
         KafkaException violation(ProducerRecord<byte[], byte[]> output) {
             if (needsKey && output.key() == null) {
                 return new InvalidRecordException(
                         "an output for the compacted topic " + output.topic() + " has no key");
+            }
+            long ahead = output.timestamp() == null ? 0 : output.timestamp() - System.currentTimeMillis();
+            if (ahead > maxAhead || -ahead > maxAge) {
+                return new InvalidTimestampException("an output has the timestamp "
+                        + Instant.ofEpochMilli(output.timestamp()) + ", but the topic " + output.topic() + " has "
+                        + (ahead > 0
+                                ? TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG + "=" + maxAhead
+                                : TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG + "=" + maxAge));
             }
             int size = RecordSize.of(output);
             return size <= maxBytes
@@ -73,7 +89,7 @@ final class TopicLimits {
                             + " Allow DescribeConfigs for the topic {}",
                     lane,
                     topic);
-            return new Limits(Integer.MAX_VALUE, false);
+            return new Limits(Integer.MAX_VALUE, false, Long.MAX_VALUE, Long.MAX_VALUE);
         } catch (KafkaException e) {
             throw new NoAnswerException(topic, e);
         }
@@ -84,6 +100,17 @@ final class TopicLimits {
                 lane.settings.producer.properties().getOrDefault(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none");
         return new Limits(
                 size != null && compression.equals("none") ? Integer.parseInt(size.value()) : Integer.MAX_VALUE,
-                policy != null && policy.value().contains(TopicConfig.CLEANUP_POLICY_COMPACT));
+                policy != null && policy.value().contains(TopicConfig.CLEANUP_POLICY_COMPACT),
+                timestampLimit(config, TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG),
+                timestampLimit(config, TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG));
+    }
+
+    /** With LogAppendTime, the broker ignores the timestamp of a record. */
+    private static long timestampLimit(Config config, String name) {
+        ConfigEntry type = config.get(TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG);
+        ConfigEntry limit = config.get(name);
+        return limit == null || (type != null && type.value().equals("LogAppendTime"))
+                ? Long.MAX_VALUE
+                : Long.parseLong(limit.value());
     }
 }

@@ -282,12 +282,14 @@ final class TransformWorker {
         long startedAt = record.startedAt;
         Duration running = Duration.ofNanos(System.nanoTime() - startedAt - waitedForBroker);
         Duration limit = lane.settings.transformTimeout;
-        if (seen == State.IDLE && record.queue.route.databaseTransform() != null) {
+        if (seen != State.RUNNING && record.queue.route.databaseTransform() != null) {
+            // Most drivers ignore an interrupt, for example while a statement waits for a lock.
             if (running.compareTo(limit.plus(LONGEST_DATABASE_WAIT)) > 0) {
-                lane.stop(StopReason.of(
-                        Kind.GAVE_UP,
-                        "The database transaction for " + record + " has not ended after " + running.toSeconds()
-                                + " s. Check the database, and set a socket timeout in its driver"));
+                lane.stop(
+                        StopReason.of(
+                                Kind.GAVE_UP,
+                                "The database transaction for " + record + " has not ended after " + running.toSeconds()
+                                        + " s. Check the database for locks. Set a statement timeout, and a socket timeout in its driver"));
             }
         } else if (seen == State.RUNNING && running.compareTo(limit) > 0) {
             // This can be long after the limit, because the lane does not call this method during a rebalance.

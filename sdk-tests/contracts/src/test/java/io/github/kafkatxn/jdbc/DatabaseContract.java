@@ -151,16 +151,23 @@ abstract class DatabaseContract {
     void outputsThatTheirTopicForbidsAreRejectedBeforeTheDatabaseCommits() throws Exception {
         Topic<String, String> strict = shop.topic("strict");
         shop.create(strict, 1, Map.of("max.message.bytes", "1000", "cleanup.policy", "compact"));
-        shop.order("large", "keyless", "a");
+        shop.order("large", "future", "keyless", "a");
         shop.start((connection, order, outputs) -> {
             shop.pay(connection, order, outputs);
             outputs.send(
                     strict,
-                    order.value().equals("keyless") ? null : "key",
-                    "x".repeat(order.value().equals("large") ? 2_000 : 1));
+                    new ProducerRecord<>(
+                            strict.name(),
+                            null,
+                            order.value().equals("future")
+                                    ? Long.valueOf(order.timestamp()
+                                            + Duration.ofDays(1).toMillis())
+                                    : null,
+                            order.value().equals("keyless") ? null : "key",
+                            "x".repeat(order.value().equals("large") ? 2_000 : 1)));
         });
         shop.assertPaid("a");
-        assertThat(shop.valuesUntil(shop.deadLetters, "keyless")).containsExactly("large", "keyless");
+        assertThat(shop.valuesUntil(shop.deadLetters, "keyless")).containsExactly("large", "future", "keyless");
     }
 
     @Test

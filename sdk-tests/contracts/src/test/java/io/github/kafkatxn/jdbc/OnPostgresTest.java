@@ -1,13 +1,20 @@
 package io.github.kafkatxn.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.zaxxer.hikari.util.DriverDataSource;
 import io.github.kafkatxn.apache.ApacheKafka;
 import io.github.kafkatxn.postgres.Postgres;
+import io.github.kafkatxn.processor.Processor;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
+import java.util.Properties;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import javax.sql.DataSource;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -80,6 +87,66 @@ class OnPostgresTest extends DatabaseContract {
             }
         });
         shop.assertPaid("a", "b");
+    }
+
+    /** The triggers see the setting of each transaction whose commit precedes a commit in Kafka. */
+    @Test
+    void commitsAreDurableEvenIfThePoolDoesNotWaitForTheDisk() throws Exception {
+        shop.execute("CREATE TABLE #seen (setting TEXT)");
+        shop.execute("CREATE FUNCTION #see() RETURNS TRIGGER LANGUAGE plpgsql AS $$ BEGIN INSERT INTO #seen VALUES"
+                + " (TG_ARGV[0] || ' ' || current_setting('synchronous_commit')); RETURN NEW; END $$");
+        shop.execute("CREATE TRIGGER see AFTER INSERT ON #outputs FOR EACH ROW EXECUTE FUNCTION #see('transform')");
+        shop.execute("CREATE TRIGGER see AFTER UPDATE OF batch_id ON #relay FOR EACH ROW"
+                + " WHEN (NEW.batch_id IS NOT NULL) EXECUTE FUNCTION #see('outbox')");
+        Database asynchronous = shop.database(connectingWith("synchronous_commit=off"));
+
+        shop.order("a");
+        shop.start(shop.processor(asynchronous, shop::pay));
+        shop.assertPaid("a");
+        shop.send(shop.outbox(asynchronous), List.of("b"));
+        shop.valuesUntil(shop.payments, "b");
+
+        assertThat(shop.query("SELECT setting FROM #seen")).containsOnly("transform on", "outbox on");
+    }
+
+    @Test
+    void createTablesNeedsNoPermissionIfTheTablesExist() throws Exception {
+        shop.execute("CREATE ROLE #user");
+        shop.execute("GRANT SELECT ON ALL TABLES IN SCHEMA public TO #user");
+
+        assertThatCode(shop.database(connectingWith("role=" + shop.name + "_user"))::createTables)
+                .doesNotThrowAnyException();
+    }
+
+    /** The driver ignores the interrupt for longer than the processor accepts from other transforms. */
+    @Test
+    void aStatementThatWaitsLongerThanTheTransformTimeoutDoesNotStopTheProcessor() throws Exception {
+        AtomicBoolean first = new AtomicBoolean(true);
+        shop.order("a");
+
+        shop.start(shop.processor(shop.database, (connection, order, outputs) -> {
+                    shop.execute(connection, first.getAndSet(false) ? "SELECT pg_sleep(14)" : "SELECT 1");
+                    shop.pay(connection, order, outputs);
+                })
+                .transformTimeout(Duration.ofSeconds(3)));
+
+        shop.assertPaid("a");
+    }
+
+    @Test
+    void theStopAfterAChangeOfTheSearchPathNamesIt() throws Exception {
+        shop.order("a");
+
+        Processor processor =
+                shop.start((connection, order, outputs) -> shop.execute(connection, "SET LOCAL search_path = tenant"));
+
+        assertThat(Shop.stopMessage(processor)).contains("changed search_path");
+    }
+
+    private static DataSource connectingWith(String setting) {
+        Properties properties = new Properties();
+        properties.setProperty("options", "-c " + setting);
+        return new DriverDataSource(postgres.url(), null, properties, null, null);
     }
 
     @Test

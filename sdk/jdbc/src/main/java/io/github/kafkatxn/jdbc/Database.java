@@ -76,9 +76,20 @@ public final class Database {
             try {
                 inTransaction(sql -> sql.update(statement));
             } catch (SQLException e) {
-                // IF NOT EXISTS fails if another instance creates the table at the same time.
-                inTransaction(sql -> sql.update(statement));
+                // IF NOT EXISTS fails without the permission CREATE, or if another instance creates the table now.
+                if (!exists(statement.replaceFirst("(?s).*IF NOT EXISTS (#\\w+).*", "$1"))) {
+                    inTransaction(sql -> sql.update(statement));
+                }
             }
+        }
+    }
+
+    private boolean exists(String table) {
+        try {
+            inTransaction(sql -> sql.query("SELECT 1 FROM " + table + " WHERE 1 = 0", row -> true));
+            return true;
+        } catch (SQLException e) {
+            return false;
         }
     }
 

@@ -126,8 +126,11 @@ final class OutboxTables {
     /** Stores which rows the next Kafka transaction contains. */
     OutboxBatch beginBatch(Collection<Long> ids, long offset) throws SQLException {
         OutboxBatch batch = new OutboxBatch(UUID.randomUUID().toString(), list(ids), offset);
-        database.inTransaction(sql -> updateAsOwner(
-                sql, ", batch_id = ?, batch_rows = ?, batch_offset = ?", batch.id(), batch.rows(), offset, owner));
+        database.inTransaction(sql -> {
+            sql.requireDurableCommit();
+            return updateAsOwner(
+                    sql, ", batch_id = ?, batch_rows = ?, batch_offset = ?", batch.id(), batch.rows(), offset, owner);
+        });
         return batch;
     }
 

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.config.ConfigException;
 
 /** A database transaction that holds the lock on the position of a partition. Only one thread uses it. */
 final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
@@ -122,12 +123,18 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
     /** Fails if the database has rolled the transaction back. The commit itself would not report that. */
     private void store(long newPosition, byte[] outputs) {
         try {
+            sql.requireDurableCommit();
             if (!rows.store(sql, lockId, newPosition, outputs)) {
                 // After a deadlock, MySQL and H2 silently begin a new transaction with the next statement.
                 throw new SQLException(
                         "the transaction was rolled back, and the transform has ignored the exception", "40000");
             }
         } catch (SQLException e) {
+            if (SqlErrors.isMissingTable(e)) {
+                throw new ConfigException(database.missingTableMessage("store the outputs", e)
+                        + ". If the tables exist, the transform has probably changed search_path or the role."
+                        + " Restore them before the transform returns");
+            }
             throw SqlErrors.isAfterIgnoredError(e) || SqlErrors.isConflict(e)
                     ? new IllegalStateException("Could not store the outputs: " + e.getMessage(), e)
                     : database.failure("store the outputs", e);

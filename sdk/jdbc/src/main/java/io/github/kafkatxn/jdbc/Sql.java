@@ -28,6 +28,19 @@ record Sql(Connection connection, String tablePrefix) {
         return Set.of("MySQL", "MariaDB").contains(connection.getMetaData().getDatabaseProductName());
     }
 
+    /**
+     * Makes the commit wait until this transaction and all earlier ones are on disk. Kafka must not contain the result
+     * of a transaction that a crash of the database can undo. Only PostgreSQL has such a setting for one transaction.
+     */
+    void requireDurableCommit() throws SQLException {
+        if (connection.getMetaData().getDatabaseProductName().equals("PostgreSQL")) {
+            query(
+                    "SELECT set_config('synchronous_commit', 'on', true)"
+                            + " WHERE current_setting('synchronous_commit') = 'off'",
+                    row -> true);
+        }
+    }
+
     /** {@return the number of changed rows} */
     int update(String sql, Object... parameters) throws SQLException {
         return run(sql, parameters, PreparedStatement::executeUpdate);
