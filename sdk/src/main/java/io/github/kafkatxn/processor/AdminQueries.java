@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
@@ -110,13 +111,18 @@ final class AdminQueries implements AutoCloseable {
         }
     }
 
-    /** Asks for the offsets up to which consumers can read. Does not wait for the responses. */
-    Map<TopicPartition, KafkaFuture<ListOffsetsResultInfo>> endOffsets(Collection<TopicPartition> partitions) {
-        Map<TopicPartition, OffsetSpec> ends = new HashMap<>();
-        partitions.forEach(partition -> ends.put(partition, OffsetSpec.latest()));
-        ListOffsetsResult answer = client().listOffsets(ends, new ListOffsetsOptions(IsolationLevel.READ_COMMITTED));
-        Map<TopicPartition, KafkaFuture<ListOffsetsResultInfo>> futures = new HashMap<>();
-        partitions.forEach(partition -> futures.put(partition, answer.partitionResult(partition)));
+    /** Asks for offsets as a read_committed consumer sees them. Does not wait for the responses. */
+    Map<TopicPartition, CompletableFuture<Long>> offsets(Collection<TopicPartition> partitions, OffsetSpec spec) {
+        Map<TopicPartition, OffsetSpec> specs = new HashMap<>();
+        partitions.forEach(partition -> specs.put(partition, spec));
+        ListOffsetsResult answer = client().listOffsets(specs, new ListOffsetsOptions(IsolationLevel.READ_COMMITTED));
+        Map<TopicPartition, CompletableFuture<Long>> futures = new HashMap<>();
+        partitions.forEach(partition -> futures.put(
+                partition,
+                answer.partitionResult(partition)
+                        .toCompletionStage()
+                        .toCompletableFuture()
+                        .thenApply(ListOffsetsResultInfo::offset)));
         return futures;
     }
 

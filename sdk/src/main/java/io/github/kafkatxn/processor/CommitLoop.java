@@ -297,15 +297,15 @@ final class CommitLoop {
                 undelivered.putIfAbsent(output.topic(), output.input());
             }
         }
-        boolean deleted = false;
-        for (Map.Entry<String, BufferedRecord> output : undelivered.entrySet()) {
-            MissingTopicException missing = lane.outputTopics.deleted(output.getKey());
+        Map<BufferedRecord, MissingTopicException> deleted = new HashMap<>();
+        undelivered.forEach((topic, record) -> {
+            MissingTopicException missing = lane.outputTopics.deleted(topic);
             if (missing != null) {
-                failures.refused(output.getValue(), missing);
-                deleted = true;
+                deleted.put(record, missing);
             }
-        }
-        if (deleted) {
+        });
+        if (!deleted.isEmpty()) {
+            deleted.forEach(failures::refused);
             return true;
         }
         // If a record batch is too large, KafkaProducer splits it and tries again. This can last until the delivery

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.processor.ProcessorListener.Settlement;
+import io.github.kafkatxn.processor.StartOffsets.Reason;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
@@ -52,6 +53,9 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
     private static final Duration POLL = Duration.ofMillis(100);
 
+    /** Applies while the lane waits for start offsets. */
+    private static final Duration SHORT_POLL = Duration.ofMillis(10);
+
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
 
     /** Applies after a check that has waited for a broker, so that the lane can poll in between. */
@@ -73,7 +77,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     private final Lane lane;
     private final Settings settings;
     private final CommitQueue commits;
-    private final OffsetReset offsetReset;
+    private final StartOffsets startOffsets;
     private final RecreatedTopicDetector detector;
     private final Map<TopicPartition, PartitionQueue> queues = new HashMap<>();
 
@@ -89,7 +93,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         this.lane = lane;
         this.settings = lane.settings;
         this.commits = lane.commits;
-        this.offsetReset = settings.offsetReset;
+        this.startOffsets = new StartOffsets(lane);
         this.detector = new RecreatedTopicDetector(lane.cluster, lane.stop);
         this.fencings = new FencingCounter(lane.number);
         this.lag = new GroupLag(lane);
@@ -111,8 +115,9 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     public void poll() throws InterruptedException {
         try {
             restartRecreatedTopics();
+            startOffsets.takeFound(this::start);
             boolean full = pauseFullPartitions();
-            add(consumer.poll(full ? Duration.ZERO : POLL));
+            read(full ? Duration.ZERO : startOffsets.isSearching() ? SHORT_POLL : POLL);
             lag.report(List.copyOf(queues.keySet()));
             if (updateGroupMetadata() && failingSince != 0) {
                 failingSince = 0;
@@ -122,8 +127,6 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
             }
         } catch (WakeupException e) {
             LOG.debug("{}: woken up", lane);
-        } catch (InvalidOffsetException e) {
-            resetPositions(e);
         } catch (InterruptException e) {
             throw new InterruptedException();
         } catch (KafkaException e) {
@@ -137,6 +140,14 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         }
     }
 
+    private void read(Duration timeout) {
+        try {
+            add(consumer.poll(timeout));
+        } catch (InvalidOffsetException e) {
+            resetPositions(e);
+        }
+    }
+
     private void add(ConsumerRecords<byte[], byte[]> polled) {
         Map<TopicPartition, OffsetAndMetadata> positions = polled.nextOffsets();
         List<BufferedRecord> all = new ArrayList<>(polled.count());
@@ -146,7 +157,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
             PartitionQueue queue = queues.get(partition);
             // The poll that assigns a partition can return records before the lane has paused it. Without the topic id
             // their offsets may belong to a deleted topic, so restart() reads them again.
-            if (queue != null && queue.topicId != null) {
+            if (queue != null && isReadable(queue)) {
                 int from = all.size();
                 polled.records(partition).forEach(record -> all.add(new BufferedRecord(queue, record)));
                 commits.append(queue, all.subList(from, all.size()), positions.get(partition));
@@ -157,15 +168,19 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         }
     }
 
+    private boolean isReadable(PartitionQueue queue) {
+        return queue.topicId != null && !startOffsets.isSearching(queue);
+    }
+
     /**
-     * Pauses partitions that have enough records in memory or whose topic id is unknown, and resumes the others. Waits
-     * a short time while all partitions have enough. Returns whether they still have enough.
+     * Pauses partitions that have enough records in memory or are not readable yet, and resumes the others. Waits a
+     * short time while all partitions have enough. Returns whether they still have enough.
      */
     private boolean pauseFullPartitions() throws InterruptedException {
         Set<PartitionQueue> fullQueues = commits.fullPartitions(POLL);
         Set<TopicPartition> full = new HashSet<>();
         queues.forEach((partition, queue) -> {
-            if (queue.topicId == null || fullQueues.contains(queue)) {
+            if (!isReadable(queue) || fullQueues.contains(queue)) {
                 full.add(partition);
             }
         });
@@ -207,7 +222,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         // The topic may have been created again. restartRecreatedTopics() then checks its id and chooses the position.
         ids.values().removeIf(id -> id.isEmpty());
         ids.entrySet()
-                .removeIf(id -> detector.isRecreated(id.getKey(), id.getValue().orElseThrow()));
+                .removeIf(id -> detector.hasChanged(id.getKey(), id.getValue().orElseThrow()));
         start(partitions, ids);
     }
 
@@ -233,12 +248,24 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         Set<String> topics =
                 revoked.stream().map(queue -> queue.partition.topic()).collect(Collectors.toSet());
         Map<String, Optional<Uuid>> ids = lane.cluster.topicIds(topics, SHORT_TIMEOUT);
-        return revoked.stream()
-                .filter(queue -> {
-                    Optional<Uuid> id = ids.get(queue.partition.topic());
-                    return id != null && !id.equals(Optional.ofNullable(queue.topicId));
-                })
-                .toList();
+        return withOtherTopicId(revoked, ids);
+    }
+
+    /** {@return the partitions whose topic id differs from these ids} Logs the topics that no longer exist. */
+    private List<PartitionQueue> withOtherTopicId(Collection<PartitionQueue> all, Map<String, Optional<Uuid>> ids) {
+        List<PartitionQueue> changed = new ArrayList<>();
+        Set<String> deleted = new HashSet<>();
+        for (PartitionQueue queue : all) {
+            String topic = queue.partition.topic();
+            Optional<Uuid> id = ids.get(topic);
+            if (id != null && !id.equals(Optional.ofNullable(queue.topicId))) {
+                changed.add(queue);
+                if (id.isEmpty() && deleted.add(topic)) {
+                    LOG.warn("{}: the input topic {} no longer exists; waiting until it is created again", lane, topic);
+                }
+            }
+        }
+        return changed;
     }
 
     @Override
@@ -276,8 +303,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
 
     /**
      * Fetches the topic ids that the lane does not know yet, and those of topics whose offsets were not accepted. If an
-     * id has changed, the lane reads the partitions again: from the beginning of the new topic, or from the committed
-     * offsets if the old id was wrong.
+     * id has changed, the lane reads the partitions of that topic again.
      */
     private void restartRecreatedTopics() throws InterruptedException {
         Set<String> topics = new HashSet<>(lane.possiblyRecreated);
@@ -292,53 +318,49 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
             return;
         }
         Map<String, Optional<Uuid>> ids = detector.ids(topics, CALL_TIMEOUT);
-        for (PartitionQueue queue : List.copyOf(queues.values())) {
-            TopicPartition partition = queue.partition;
-            Optional<Uuid> id = ids.get(partition.topic());
-            if (id != null && !id.equals(Optional.ofNullable(queue.topicId))) {
-                long before = queue.offset();
-                drop(Set.of(partition));
-                start(Set.of(partition), Map.of());
-                try {
-                    if (id.isPresent()) {
-                        restart(partition, id.get(), before);
-                    }
-                } catch (TimeoutException e) {
-                    LOG.debug("{}: cannot find the position of {} yet", lane, partition, e);
-                }
-            }
+        try {
+            restart(withOtherTopicId(queues.values(), ids), ids);
+        } catch (TimeoutException e) {
+            LOG.warn("{}: could not fetch the committed offsets of {}; trying again", lane, topics);
         }
         long end = System.nanoTime();
         boolean waited = end - start > SHORT_TIMEOUT.toNanos() / 2;
         nextCheck = end + (waited ? LONG_CHECK_INTERVAL : CHECK_INTERVAL).toNanos();
     }
 
-    private void restart(TopicPartition partition, Uuid id, long before) {
-        PartitionQueue queue = Objects.requireNonNull(queues.get(partition));
-        boolean recreated = detector.isRecreated(partition.topic(), id);
-        OffsetAndMetadata committed = recreated
-                ? null
-                : consumer.committed(Set.of(partition), CALL_TIMEOUT).get(partition);
-        if (committed != null) {
-            consumer.seek(partition, committed);
-            queue.positioned = true;
-            queue.topicId = id;
+    /** Replaces these queues, and continues at the committed offsets of the current topics. */
+    private void restart(List<PartitionQueue> outdated, Map<String, Optional<Uuid>> ids) {
+        if (outdated.isEmpty()) {
             return;
         }
-        long offset = recreated
-                ? consumer.beginningOffsets(Set.of(partition), SHORT_TIMEOUT).getOrDefault(partition, 0L)
-                : offsetReset.offset(consumer, partition, SHORT_TIMEOUT);
-        queue.topicId = id;
-        start(queue, offset);
-        if (recreated) {
-            LOG.warn(
-                    "{}: the topic {} was deleted and created again; reading {} from offset {}",
-                    lane,
-                    partition.topic(),
-                    partition,
-                    offset);
-            lane.notifyListeners(listener -> listener.onPositionReset(lane.number, partition, before, offset));
+        Set<TopicPartition> partitions =
+                outdated.stream().map(queue -> queue.partition).collect(Collectors.toCollection(HashSet::new));
+        drop(partitions);
+        start(partitions, Map.of());
+        partitions.removeIf(partition ->
+                ids.getOrDefault(partition.topic(), Optional.empty()).isEmpty());
+        Map<TopicPartition, OffsetAndMetadata> committed =
+                partitions.isEmpty() ? Map.of() : consumer.committed(partitions, CALL_TIMEOUT);
+        for (PartitionQueue old : outdated) {
+            TopicPartition partition = old.partition;
+            PartitionQueue queue = queues.get(partition);
+            Optional<Uuid> id = ids.getOrDefault(partition.topic(), Optional.empty());
+            if (queue != null && id.isPresent()) {
+                // If this member has owned the partition since a commit for the old topic, the offset is that old one.
+                // Otherwise another member may have committed it for the new topic.
+                OffsetAndMetadata offset = old.committed >= 0 ? null : committed.get(partition);
+                consumer.seek(partition, offset != null ? offset : new OffsetAndMetadata(0));
+                queue.positioned = true;
+                queue.topicId = id.get();
+                if (offset == null) {
+                    startOffsets.search(queue, reasonWithoutOffset(partition, id.get()), old.offset());
+                }
+            }
         }
+    }
+
+    private Reason reasonWithoutOffset(TopicPartition partition, Uuid id) {
+        return detector.isRecreated(partition.topic(), id) ? Reason.RECREATED : Reason.NO_OFFSET;
     }
 
     /**
@@ -347,60 +369,37 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
      */
     private void start(PartitionQueue queue, long offset) {
         consumer.seek(queue.partition, offset);
-        queue.positioned = true;
         commits.start(queue, offset);
     }
 
-    private void resetPositions(InvalidOffsetException invalid) throws InterruptedException {
+    private void resetPositions(InvalidOffsetException invalid) {
         Map<TopicPartition, Long> before =
                 invalid instanceof OffsetOutOfRangeException range ? range.offsetOutOfRangePartitions() : Map.of();
         // After an unclean leader election: where the log of the new leader differs from what the consumer has read.
         Map<TopicPartition, OffsetAndMetadata> diverged =
                 invalid instanceof LogTruncationException truncated ? truncated.divergentOffsets() : Map.of();
-        try {
-            for (TopicPartition partition : invalid.partitions()) {
-                PartitionQueue queue = queues.get(partition);
-                Long from = before.get(partition);
-                // The consumer can report a missing offset again after the lane has set the position and has read
-                // records.
-                if (queue == null || (from == null && queue.positioned)) {
-                    continue;
-                }
-                OffsetAndMetadata divergence = diverged.get(partition);
-                long offset;
-                try {
-                    offset = divergence != null
-                            ? divergence.offset()
-                            : offsetReset.offset(consumer, partition, SHORT_TIMEOUT);
-                } catch (TimeoutException e) {
-                    LOG.warn(
-                            "{}: cannot find out where to start with {}, because its leader does not answer. Trying "
-                                    + "again; the other partitions continue",
-                            lane,
-                            partition);
-                    // Without a topic id, the partition is paused, and restartRecreatedTopics() sets its position.
-                    queue.topicId = null;
-                    consumer.seek(partition, 0);
-                    continue;
-                }
-                start(queue, offset);
-                if (from == null) {
-                    LOG.info("{}: {} has no committed offset, starting at {}", lane, partition, offset);
-                } else {
-                    LOG.warn(
-                            "{}: offset {} of {} no longer exists; continuing at offset {}. Records may be "
-                                    + "missing. If the retention time has deleted them, increase it",
-                            lane,
-                            from,
-                            partition,
-                            offset);
-                    lane.notifyListeners(listener -> listener.onPositionReset(lane.number, partition, from, offset));
-                }
+        for (TopicPartition partition : invalid.partitions()) {
+            PartitionQueue queue = queues.get(partition);
+            Long from = before.get(partition);
+            // The consumer can report a missing offset again after the lane has set the position.
+            if (queue == null || (from == null && queue.positioned)) {
+                continue;
             }
-        } catch (WakeupException e) {
-            LOG.debug("{}: woken up", lane);
-        } catch (KafkaException e) {
-            pollFailed(e);
+            // Without any position, each poll would fail. The partition stays paused until its start is known.
+            consumer.seek(partition, 0);
+            queue.positioned = true;
+            Uuid id = queue.topicId;
+            if (id == null || startOffsets.isSearching(queue)) {
+                continue;
+            }
+            OffsetAndMetadata divergence = diverged.get(partition);
+            if (from == null) {
+                startOffsets.search(queue, reasonWithoutOffset(partition, id), -1);
+            } else if (divergence == null) {
+                startOffsets.search(queue, Reason.OUT_OF_RANGE, from);
+            } else {
+                startOffsets.truncated(queue, from, divergence.offset());
+            }
         }
     }
 

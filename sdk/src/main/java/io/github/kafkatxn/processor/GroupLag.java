@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
-import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +22,7 @@ final class GroupLag {
 
     private final Lane lane;
     private final Map<TopicPartition, Long> ends = new HashMap<>();
-    private Map<TopicPartition, KafkaFuture<ListOffsetsResultInfo>> requested = Map.of();
+    private Map<TopicPartition, CompletableFuture<Long>> requested = Map.of();
     private long next = System.nanoTime();
 
     GroupLag(Lane lane) {
@@ -32,20 +32,20 @@ final class GroupLag {
     /** Reports the lag with the latest responses, and asks again. Does nothing if it has done so recently. */
     void report(Collection<TopicPartition> partitions) {
         long now = System.nanoTime();
-        if (now - next < 0 || !requested.values().stream().allMatch(KafkaFuture::isDone)) {
+        if (now - next < 0 || !requested.values().stream().allMatch(CompletableFuture::isDone)) {
             return;
         }
         next = now + INTERVAL.toNanos();
         ends.keySet().retainAll(partitions);
         requested.forEach((partition, end) -> {
             if (!end.isCompletedExceptionally() && partitions.contains(partition)) {
-                ends.put(partition, lane.cluster.get(end).offset());
+                ends.put(partition, end.join());
             }
         });
         long lag = lane.commits.lag(ends);
         lane.notifyListeners(listener -> listener.onLag(lane.number, lag));
         try {
-            requested = lane.cluster.endOffsets(partitions);
+            requested = lane.cluster.offsets(partitions, OffsetSpec.latest());
         } catch (KafkaException e) {
             LOG.debug("{}: cannot ask for the ends of the partitions", lane, e);
         }

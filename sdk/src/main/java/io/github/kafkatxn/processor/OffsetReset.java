@@ -2,11 +2,12 @@ package io.github.kafkatxn.processor;
 
 import java.time.DateTimeException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigException;
 
@@ -16,6 +17,8 @@ import org.apache.kafka.common.config.ConfigException;
  */
 final class OffsetReset {
     private static final String BY_DURATION = "by_duration:";
+
+    static final OffsetReset EARLIEST = new OffsetReset("earliest");
 
     private final String policy;
 
@@ -36,24 +39,24 @@ final class OffsetReset {
                         + " ISO-8601 duration such as P1D");
     }
 
-    /** {@return where to start to read a partition} */
-    long offset(Consumer<?, ?> consumer, TopicPartition partition, Duration timeout) {
+    /** {@return where to start to read these partitions} Does not wait for the responses. */
+    Map<TopicPartition, CompletableFuture<Long>> offsets(AdminQueries cluster, Collection<TopicPartition> partitions) {
         if (policy.equals("none")) {
-            throw new ConfigException("auto.offset.reset=none, and " + partition
+            throw new ConfigException("auto.offset.reset=none, and "
+                    + partitions.iterator().next()
                     + " has no valid committed offset: set it with kafka-consumer-groups.sh --reset-offsets");
         }
-        Set<TopicPartition> one = Set.of(partition);
+        Map<TopicPartition, CompletableFuture<Long>> offsets =
+                cluster.offsets(partitions, policy.equals("earliest") ? OffsetSpec.earliest() : OffsetSpec.latest());
         if (policy.startsWith(BY_DURATION)) {
-            long time = Math.max(0, System.currentTimeMillis() - TimeUnit.MILLISECONDS.convert(age()));
-            OffsetAndTimestamp found =
-                    consumer.offsetsForTimes(Map.of(partition, time), timeout).get(partition);
-            if (found != null) {
-                return found.offset();
-            }
+            OffsetSpec time = OffsetSpec.forTimestamp(
+                    Math.max(0, System.currentTimeMillis() - TimeUnit.MILLISECONDS.convert(age())));
+            // The end comes first. In the other order, the lane would skip a record that arrives in between.
+            offsets.replaceAll((partition, end) -> end.thenCompose(last -> cluster.offsets(Set.of(partition), time)
+                    .getOrDefault(partition, end)
+                    .thenApply(found -> found < 0 ? last : found)));
         }
-        Map<TopicPartition, Long> offsets =
-                policy.equals("earliest") ? consumer.beginningOffsets(one, timeout) : consumer.endOffsets(one, timeout);
-        return offsets.getOrDefault(partition, 0L);
+        return offsets;
     }
 
     private Duration age() {

@@ -8,6 +8,9 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -164,6 +167,58 @@ class RecreatedInputTopicTest {
             replaced.countDown();
 
             assertCopied(topics);
+        }
+
+        /** The first member has committed offsets of the old topic, and then has no partition for some time. */
+        @Test
+        void aStandbyMemberContinuesAtTheOffsetOfTheNewTopic() {
+            Topics topics = topics(1);
+            feed(topics, 0, 10);
+            // The range assignor gives the only partition to the member whose id is the first one in order.
+            ExactlyOnceProcessor standby = start(settings(topics, Protocol.CLASSIC)
+                    .consumerProperty("client.id", "b")
+                    .on(topics.input(), topics.copy()));
+            assertExactlyOnce(topics);
+            ProcessorEvents events = new ProcessorEvents();
+            try (var active = start(settings(topics, Protocol.CLASSIC, events)
+                    .consumerProperty("client.id", "a")
+                    .on(topics.input(), topics.copy()))) {
+                eventually("the rebalance").until(() -> standby.positions().isEmpty());
+                probe().deleteTopic(topics.in());
+                createInputAgain(topics);
+                eventually("the records of the new topic").until(() -> events.processed() == 15);
+                assertThat(active.stopReason()).isEmpty();
+            }
+
+            append(topics, 0, List.of("0:z"));
+
+            assertEveryNewRecord(topics);
+        }
+
+        @Test
+        void withTheResetPolicyLatestEachPartitionOfTheNewTopicIsReadFromTheStart() {
+            Topics topics = topics(24);
+            ProcessorEvents events = new ProcessorEvents();
+            start(settings(topics, Protocol.CLASSIC, events)
+                    .consumerProperty("auto.offset.reset", "latest")
+                    .on(topics.input(), topics.copy()));
+            probe().awaitCommittedOffset(topics.group(), topics.partition(0), 0);
+            feed(topics, 0, 1);
+            assertExactlyOnce(topics);
+            List<FaultRule> held = Stream.of(ApiKey.FETCH, ApiKey.HEARTBEAT, ApiKey.JOIN_GROUP)
+                    .map(this::holdEvery)
+                    .toList();
+            probe().deleteTopic(topics.in());
+            probe().createTopic(topics.in(), 24);
+            append(
+                    topics,
+                    IntStream.range(0, 48)
+                            .mapToObj(i -> new ProducerRecord<>(topics.in(), i % 24, "key", "new" + i))
+                            .toList());
+            held.forEach(FaultRule::remove);
+
+            eventually("all records").until(() -> events.processed() >= 49);
+            assertEachOnceInAnyOrder(topics);
         }
 
         FaultRule describedAs(Topics topics, Uuid id, int times) {

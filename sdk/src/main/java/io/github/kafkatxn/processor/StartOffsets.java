@@ -1,0 +1,150 @@
+package io.github.kafkatxn.processor;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.ObjLongConsumer;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the offsets at which a lane starts to read partitions without a valid position, and reports them. It never
+ * waits for a response, so a partition without a leader does not delay the others. Only the thread of the lane uses it.
+ */
+final class StartOffsets {
+    private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+
+    /** Why a partition has no valid position. */
+    enum Reason {
+        NO_OFFSET,
+        OUT_OF_RANGE,
+        /** The topic was deleted and created again, and the group has no offset for the new topic. */
+        RECREATED
+    }
+
+    /**
+     * The search for one partition.
+     *
+     * @param before the position that is no longer valid, or -1
+     * @param offset null if the lane has not sent a request yet, or the last request has failed
+     */
+    private record Search(
+            Reason reason, long before, @Nullable CompletableFuture<Long> offset) {}
+
+    private final Lane lane;
+    private final Map<PartitionQueue, Search> searches = new HashMap<>();
+    private long noRequestBefore = System.nanoTime();
+
+    StartOffsets(Lane lane) {
+        this.lane = lane;
+    }
+
+    /** Adds a partition. The next call of {@link #takeFound} sends the request. */
+    void search(PartitionQueue queue, Reason reason, long before) {
+        searches.put(queue, new Search(reason, before, null));
+    }
+
+    /** Adds a partition whose log was truncated to a known offset. */
+    void truncated(PartitionQueue queue, long before, long offset) {
+        searches.put(queue, new Search(Reason.OUT_OF_RANGE, before, CompletableFuture.completedFuture(offset)));
+    }
+
+    boolean isSearching() {
+        return !searches.isEmpty();
+    }
+
+    boolean isSearching(PartitionQueue queue) {
+        return searches.containsKey(queue);
+    }
+
+    /**
+     * Passes each offset that the brokers have returned to {@code start}, and asks for the missing ones.
+     *
+     * @throws KafkaException if {@code auto.offset.reset=none}, or if the credentials or permissions are wrong
+     */
+    void takeFound(ObjLongConsumer<PartitionQueue> start) {
+        if (searches.isEmpty()) {
+            return;
+        }
+        searches.keySet().removeIf(queue -> queue.lost);
+        Map<PartitionQueue, Throwable> failures = new HashMap<>();
+        Map.copyOf(searches).forEach((queue, search) -> {
+            try {
+                if (search.offset != null && search.offset.isDone()) {
+                    long offset = search.offset.join();
+                    start.accept(queue, offset);
+                    searches.remove(queue);
+                    report(queue.partition, search, offset);
+                }
+            } catch (CompletionException e) {
+                failures.put(queue, e.getCause());
+                search(queue, search.reason, search.before);
+            }
+        });
+        failures.values().stream().findAny().ifPresent(cause -> failed(failures.keySet(), cause));
+        if (System.nanoTime() - noRequestBefore >= 0) {
+            request(lane.settings.offsetReset, false);
+            request(OffsetReset.EARLIEST, true);
+        }
+    }
+
+    private void failed(Collection<PartitionQueue> queues, Throwable cause) {
+        if (cause instanceof AuthenticationException || cause instanceof AuthorizationException) {
+            throw (KafkaException) cause;
+        }
+        LOG.warn(
+                "{}: could not fetch the offsets at which to start {}; trying again. The other partitions continue. Reason: {}",
+                lane,
+                queues,
+                cause.toString());
+        noRequestBefore = System.nanoTime() + RETRY_INTERVAL.toNanos();
+    }
+
+    private void request(OffsetReset policy, boolean recreated) {
+        Map<TopicPartition, PartitionQueue> queues = new HashMap<>();
+        searches.forEach((queue, search) -> {
+            if (search.offset == null && (search.reason == Reason.RECREATED) == recreated) {
+                queues.put(queue.partition, queue);
+            }
+        });
+        if (!queues.isEmpty()) {
+            policy.offsets(lane.cluster, queues.keySet())
+                    .forEach((partition, offset) -> searches.computeIfPresent(
+                            queues.get(partition),
+                            (queue, search) -> new Search(search.reason, search.before, offset)));
+        }
+    }
+
+    private void report(TopicPartition partition, Search search, long offset) {
+        if (search.reason == Reason.NO_OFFSET) {
+            LOG.info("{}: {} has no committed offset, starting at {}", lane, partition, offset);
+            return;
+        }
+        if (search.reason == Reason.RECREATED) {
+            LOG.warn(
+                    "{}: the topic {} was deleted and created again; reading {} from offset {}",
+                    lane,
+                    partition.topic(),
+                    partition,
+                    offset);
+        } else {
+            LOG.warn(
+                    "{}: offset {} of {} no longer exists; continuing at offset {}. Records may be "
+                            + "missing. If the retention time has deleted them, increase it",
+                    lane,
+                    search.before,
+                    partition,
+                    offset);
+        }
+        lane.notifyListeners(listener -> listener.onPositionReset(lane.number, partition, search.before, offset));
+    }
+}
