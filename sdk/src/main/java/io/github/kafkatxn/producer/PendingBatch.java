@@ -7,6 +7,8 @@ import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,6 +25,12 @@ import org.jspecify.annotations.Nullable;
  * the producer, or by the caller at its deadline. After the deadline, the producer must not begin to commit the batch.
  */
 final class PendingBatch {
+    /** A smaller record fits into the spare bytes of another record's batch. */
+    private static final int TINY_BYTES = 100;
+
+    /** Hardly any topic has a smaller {@code max.message.bytes}. */
+    private static final int LARGE_BYTES = 8_000;
+
     final List<ProducerRecord<byte[], byte[]>> records;
     final Deadline deadline;
 
@@ -56,6 +64,36 @@ final class PendingBatch {
         Duration turn = Duration.ofSeconds(1L << Math.min(turns++, 20));
         Duration twice = usual.multipliedBy(2);
         return turn.compareTo(twice) < 0 ? twice : turn;
+    }
+
+    /**
+     * {@return the records, in parts that the producer must flush separately} KafkaProducer splits a record batch that
+     * is too large for its topic, but cannot separate a tiny record from a large one. It would try until the deadline.
+     * So if there is a tiny record, each large record that is the largest so far for its topic has its own part.
+     */
+    List<List<ProducerRecord<byte[], byte[]>>> parts() {
+        if (records.stream().noneMatch(record -> size(record) < TINY_BYTES)) {
+            return List.of(records);
+        }
+        List<List<ProducerRecord<byte[], byte[]>>> parts = new ArrayList<>();
+        Map<String, Integer> largest = new HashMap<>();
+        int from = 0;
+        for (int i = 0; i < records.size(); i++) {
+            ProducerRecord<byte[], byte[]> record = records.get(i);
+            if (size(record) > largest.getOrDefault(record.topic(), LARGE_BYTES)) {
+                largest.put(record.topic(), size(record));
+                parts.add(records.subList(from, i));
+                parts.add(List.of(record));
+                from = i + 1;
+            }
+        }
+        parts.add(records.subList(from, records.size()));
+        parts.removeIf(List::isEmpty);
+        return parts;
+    }
+
+    private static int size(ProducerRecord<byte[], byte[]> record) {
+        return (record.key() == null ? 0 : record.key().length) + (record.value() == null ? 0 : record.value().length);
     }
 
     Set<String> topics() {

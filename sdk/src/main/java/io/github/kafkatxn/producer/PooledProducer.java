@@ -161,8 +161,11 @@ final class PooledProducer extends Thread {
         }
         Transaction<byte[], byte[]> transaction = begun.orElseThrow();
         Deadline delivery = unknown == null ? batch.deadline : UnknownPartition.waitWithin(batch.deadline);
-        TxnError failure =
-                transaction.deliver(batch.records, delivery, batch.nextTurn(lastDuration), queue::hasWaiting);
+        Duration turn = batch.nextTurn(lastDuration);
+        TxnError failure = null;
+        for (var parts = batch.parts().iterator(); parts.hasNext() && failure == null; ) {
+            failure = transaction.deliver(parts.next(), delivery, turn, queue::hasWaiting);
+        }
         TxnError missing = failure == null || unknown == null ? null : unknown.errorIfMissing();
         if (missing != null) {
             queue.late(batch);

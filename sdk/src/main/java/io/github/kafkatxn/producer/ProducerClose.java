@@ -96,9 +96,10 @@ final class ProducerClose {
                 Thread.interrupted();
             }
             return verdict != Verdict.IN_TIME
-                    ? new TimeoutException("the producer's I/O thread did not end within "
-                            + deadline.limit().toMillis()
-                            + " ms; a send callback, an interceptor or a serializer blocks it")
+                    ? new TimeoutException(
+                            "the producer's I/O thread did not end within "
+                                    + deadline.limit().toMillis()
+                                    + " ms; a broker does not respond, or a send callback, an interceptor or a serializer blocks it")
                     : failure;
         } finally {
             if (interrupted) {

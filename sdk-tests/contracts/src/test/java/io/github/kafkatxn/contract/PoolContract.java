@@ -29,6 +29,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -36,6 +37,8 @@ import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A {@link TransactionPool} commits a batch as a whole or not at all, and its result says which. It returns at its
@@ -392,6 +395,25 @@ abstract class PoolContract extends ProducerContract {
                 batch.send(new ProducerRecord<>(topic, value));
             }
         });
+    }
+
+    /** KafkaProducer alone would try to split the record batch until the deadline. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aTinyRecordDoesNotHideARecordThatIsTooLargeForItsTopic(int large) {
+        String out = unique("small");
+        NewTopic small = new NewTopic(out, 1, (short) 1).configs(Map.of("max.message.bytes", "10000"));
+        assertThat(probe().admin().createTopics(List.of(small)).all()).succeedsWithin(LONG);
+        probe().awaitLeaders(out, 1);
+
+        BatchResult result = pool(1).run(Duration.ofSeconds(30), batch -> {
+            for (int i = 0; i < 2; i++) {
+                batch.send(new ProducerRecord<>(out, "x".repeat(i == large ? 20_000 : 1)));
+            }
+        });
+
+        assertThat(result).asString().contains("RecordTooLargeException", "Next: change the record");
+        assertThat(probe().committedValues(out)).isEmpty();
     }
 
     private TransactionPool<String, String> pool(int producers) {
