@@ -7,6 +7,7 @@ payments.limit-cents: 100000
 
 spring:
   application.name: payments
+  jackson.deserialization.accept-float-as-int: false # otherwise a request for 2.99 cents would order 2
   kafka.producer.value-serializer: org.springframework.kafka.support.serializer.JacksonJsonSerializer
 
 management:

@@ -30,6 +30,9 @@ public class PaymentsApplication {
     ProcessorDefinition payments(@Value("${payments.limit-cents}") long limit) {
         return processor -> processor.on(ORDERS, (record, outputs) -> {
             Order order = record.value();
+            if (order.customer() == null) {
+                throw new RejectedRecordException("the order has no customer");
+            }
             if (order.cents() < 1 || order.cents() > limit) {
                 throw new RejectedRecordException("cents=" + order.cents() + " must be from 1 to " + limit);
             }
