@@ -19,7 +19,7 @@ groups:
           description: Read its state in /actuator/health. It may be paused, or wait for the brokers.
       - alert: KafkaTxnBrokersUnreachable
         # Without brokers, the lag keeps its last value. A connected consumer always receives responses to heartbeats.
-        expr: rate(kafka_consumer_response_total{processor=~".+"}[5m]) == 0
+        expr: rate(kafka_consumer_response_total{processor=~".+"}[2m]) == 0
         for: 1m
         labels:
           severity: critical

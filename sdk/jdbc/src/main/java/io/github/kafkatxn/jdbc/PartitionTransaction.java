@@ -133,7 +133,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
             if (SqlErrors.isMissingTable(e)) {
                 throw new ConfigException(database.missingTableMessage("store the outputs", e)
                         + ". If the tables exist, the transform has probably changed search_path or the role."
-                        + " Restore them before the transform returns");
+                        + " The transform must reset both before it returns");
             }
             throw SqlErrors.isAfterIgnoredError(e) || SqlErrors.isConflict(e)
                     ? new IllegalStateException("Could not store the outputs: " + e.getMessage(), e)

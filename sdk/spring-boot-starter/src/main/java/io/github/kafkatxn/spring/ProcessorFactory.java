@@ -73,8 +73,9 @@ final class ProcessorFactory {
                 .toList();
         if (!ignored.isEmpty()) {
             LOG.info(
-                    "{}: ignoring {} of spring.kafka.*. If the serdes of the processor need them, set them in"
-                            + " kafka-txn.processors.{}.client-properties",
+                    "{}: ignoring {} from spring.kafka.*, because they are meant for listeners and templates."
+                            + " Configure a JSON serde either with its methods or in"
+                            + " kafka-txn.processors.{}.client-properties, not both",
                     name,
                     ignored,
                     name);
