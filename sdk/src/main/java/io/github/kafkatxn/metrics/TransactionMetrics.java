@@ -133,8 +133,9 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
     /**
      * Registers the meters with additional tags.
      *
-     * <p>If the application also binds its own Kafka clients with Micrometer's {@code KafkaClientMetrics}, give them
-     * the same number of tags. Otherwise Micrometer removes the client meters that have fewer tags.
+     * <p>If the application also binds its own Kafka clients with Micrometer's {@code KafkaClientMetrics}, pass as many
+     * tags to it as to this method. If two client meters have the same name, Micrometer removes the one with fewer
+     * tags.
      *
      * @param registry the registry of the application
      * @param tags tags of every meter

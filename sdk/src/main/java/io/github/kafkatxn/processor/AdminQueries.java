@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
@@ -44,6 +45,10 @@ final class AdminQueries implements AutoCloseable {
 
     private final Settings settings;
     private final StopSignal stop;
+
+    /** The first id that {@link #topicIds} has returned for each topic. */
+    private final Map<String, Uuid> firstIds = new ConcurrentHashMap<>();
+
     private @Nullable Admin admin;
     private boolean closed;
 
@@ -82,12 +87,19 @@ final class AdminQueries implements AutoCloseable {
         long start = System.nanoTime();
         describe(topics).forEach((topic, answer) -> {
             try {
-                ids.put(topic, topicId(answer, start, limit));
+                Optional<Uuid> id = topicId(answer, start, limit);
+                id.ifPresent(present -> firstIds.putIfAbsent(topic, present));
+                ids.put(topic, id);
             } catch (KafkaException e) {
                 LOG.warn("{}: could not describe the topic {}; trying again: {}", settings.name, topic, e.getMessage());
             }
         });
         return ids;
+    }
+
+    /** {@return whether a lane of this processor has seen an older topic with the same name} */
+    boolean hasSeenOlderTopic(String topic, Uuid id) {
+        return RecreatedTopicDetector.isOther(firstIds.getOrDefault(topic, id), id);
     }
 
     /** {@return how many partitions a topic has now} */
@@ -204,10 +216,15 @@ final class AdminQueries implements AutoCloseable {
     }
 
     @Override
-    public synchronized void close() {
-        closed = true;
-        if (admin != null) {
-            admin.close(Duration.ZERO);
+    public void close() {
+        Admin current;
+        synchronized (this) {
+            closed = true;
+            current = admin;
+        }
+        // Without the lock, because close waits for the client's thread, and a callback on it may call client().
+        if (current != null) {
+            current.close(Duration.ZERO);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.internal.client.RecordSize;
 import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
 import io.github.kafkatxn.processor.ProcessorListener.Settlement;
 import io.github.kafkatxn.processor.StopReason.Kind;

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.internal.client.RecordSize;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import io.github.kafkatxn.processor.DatabaseTransform.UnavailableException;
 import io.github.kafkatxn.processor.StopReason.Kind;

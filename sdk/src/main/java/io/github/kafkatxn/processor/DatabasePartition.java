@@ -138,8 +138,8 @@ final class DatabasePartition {
                 .outputsAfter(0)
                 .map(stored -> "First check whether Kafka has the outputs of the offsets "
                         + StoredOutputs.decode(stored).get(0).offset() + " to " + (position - 1)
-                        + ", which the database still stores. If some are missing, run the next command with the"
-                        + " first offset whose outputs are missing. ")
+                        + ", which the database still stores. If some are missing, change --to-offset in the next command to"
+                        + " the first input offset whose outputs are missing. ")
                 .orElse("");
         return new ConfigException("The group " + group + " continues " + queue + " at offset " + offset
                 + ", but the database continues at offset " + position + ". " + reason + ". " + unsent + "To " + advice

@@ -114,10 +114,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     @Override
     public void poll() throws InterruptedException {
         try {
-            restartRecreatedTopics();
-            startOffsets.takeFound(this::start);
-            boolean full = pauseFullPartitions();
-            read(full ? Duration.ZERO : startOffsets.isSearching() ? SHORT_POLL : POLL);
+            read(prepare());
             lag.report(List.copyOf(queues.keySet()));
             if (updateGroupMetadata() && failingSince != 0) {
                 failingSince = 0;
@@ -132,12 +129,28 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         } catch (KafkaException e) {
             pollFailed(e);
         } catch (IllegalStateException e) {
-            // The consumer removes lost partitions in the background, at any time between two calls of this thread.
-            if (!String.valueOf(e.getMessage()).startsWith(NOT_ASSIGNED)) {
-                throw e;
-            }
-            LOG.debug("{}: the next poll will report a lost partition", lane, e);
+            requireLostPartition(e);
         }
+    }
+
+    /** Sets positions, and pauses and resumes partitions. Returns how long the consumer may then wait for records. */
+    private Duration prepare() throws InterruptedException {
+        try {
+            restartRecreatedTopics();
+            startOffsets.poll(this::seekToStartOffset);
+            return pauseFullPartitions() ? Duration.ZERO : startOffsets.isSearching() ? SHORT_POLL : POLL;
+        } catch (IllegalStateException e) {
+            requireLostPartition(e);
+            return SHORT_POLL;
+        }
+    }
+
+    /** The consumer removes lost partitions in the background, at any time between two calls of this thread. */
+    private void requireLostPartition(IllegalStateException e) {
+        if (!String.valueOf(e.getMessage()).startsWith(NOT_ASSIGNED)) {
+            throw e;
+        }
+        LOG.debug("{}: the next poll will report a lost partition", lane, e);
     }
 
     private void read(Duration timeout) {
@@ -218,12 +231,16 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         LOG.info("{}: assigned {}", lane, partitions);
         updateGroupMetadata();
         Set<String> topics = partitions.stream().map(TopicPartition::topic).collect(Collectors.toSet());
-        Map<String, Optional<Uuid>> ids = topics.isEmpty() ? Map.of() : lane.cluster.topicIds(topics, SHORT_TIMEOUT);
+        Map<String, Optional<Uuid>> ids =
+                topics.isEmpty() ? new HashMap<>() : lane.cluster.topicIds(topics, SHORT_TIMEOUT);
         // The topic may have been created again. restartRecreatedTopics() then checks its id and chooses the position.
         ids.values().removeIf(id -> id.isEmpty());
         ids.entrySet()
-                .removeIf(id -> detector.hasChanged(id.getKey(), id.getValue().orElseThrow()));
-        start(partitions, ids);
+                .removeIf(id -> detector.differsFromLastCommit(
+                        id.getKey(), id.getValue().orElseThrow()));
+        // With two ids for one topic, a transaction could commit an old position to the new topic.
+        withOtherTopicId(queues.values(), ids).forEach(queue -> ids.remove(queue.partition.topic()));
+        addPartitions(partitions, ids);
     }
 
     @Override
@@ -291,7 +308,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     }
 
     /** Adds partitions. The lane fetches no records from a partition until it knows the topic id. */
-    private void start(Collection<TopicPartition> partitions, Map<String, Optional<Uuid>> ids) {
+    private void addPartitions(Collection<TopicPartition> partitions, Map<String, Optional<Uuid>> ids) {
         for (TopicPartition partition : partitions) {
             PartitionQueue queue = new PartitionQueue(partition, settings.route(partition.topic()));
             queue.topicId =
@@ -336,7 +353,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         Set<TopicPartition> partitions =
                 outdated.stream().map(queue -> queue.partition).collect(Collectors.toCollection(HashSet::new));
         drop(partitions);
-        start(partitions, Map.of());
+        addPartitions(partitions, Map.of());
         partitions.removeIf(partition ->
                 ids.getOrDefault(partition.topic(), Optional.empty()).isEmpty());
         Map<TopicPartition, OffsetAndMetadata> committed =
@@ -346,8 +363,8 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
             PartitionQueue queue = queues.get(partition);
             Optional<Uuid> id = ids.getOrDefault(partition.topic(), Optional.empty());
             if (queue != null && id.isPresent()) {
-                // If this member has owned the partition since a commit for the old topic, the offset is that old one.
-                // Otherwise another member may have committed it for the new topic.
+                // If this member has committed during its current assignment, the group's offset belongs to the old
+                // topic. Otherwise another member may have committed an offset of the new topic.
                 OffsetAndMetadata offset = old.committed >= 0 ? null : committed.get(partition);
                 consumer.seek(partition, offset != null ? offset : new OffsetAndMetadata(0));
                 queue.positioned = true;
@@ -360,14 +377,14 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     }
 
     private Reason reasonWithoutOffset(TopicPartition partition, Uuid id) {
-        return detector.isRecreated(partition.topic(), id) ? Reason.RECREATED : Reason.NO_OFFSET;
+        return lane.cluster.hasSeenOlderTopic(partition.topic(), id) ? Reason.RECREATED : Reason.NO_OFFSET;
     }
 
     /**
      * Reads a partition from this offset, and commits the offset soon. Otherwise {@code auto.offset.reset=latest} would
      * skip the records that arrive while the partition moves to another member.
      */
-    private void start(PartitionQueue queue, long offset) {
+    private void seekToStartOffset(PartitionQueue queue, long offset) {
         consumer.seek(queue.partition, offset);
         commits.start(queue, offset);
     }
@@ -528,9 +545,9 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
                     // The new owner of a partition may have committed the same offset meanwhile.
                     continue;
                 }
-                // Only this member commits offsets of these partitions, so the offsets are equal if the transaction was
-                // committed. A greater offset may be left from before a position reset.
-                // A smaller offset proves an abort, even if this member does not know yet that it has lost a partition.
+                // An equal offset indicates a commit, unless a new owner of the partition has committed the same
+                // offset. A smaller offset of any partition proves an abort. A greater offset proves nothing: it may
+                // be from before a position reset.
                 boolean equal = false;
                 boolean smaller = false;
                 for (Map.Entry<PartitionQueue, OffsetAndMetadata> each : ours.entrySet()) {

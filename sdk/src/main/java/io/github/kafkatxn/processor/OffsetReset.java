@@ -51,7 +51,8 @@ final class OffsetReset {
         if (policy.startsWith(BY_DURATION)) {
             OffsetSpec time = OffsetSpec.forTimestamp(
                     Math.max(0, System.currentTimeMillis() - TimeUnit.MILLISECONDS.convert(age())));
-            // The end comes first. In the other order, the lane would skip a record that arrives in between.
+            // Fetch the end offset before the offset for the timestamp. Otherwise the lane would skip a record that
+            // arrives between the two requests.
             offsets.replaceAll((partition, end) -> end.thenCompose(last -> cluster.offsets(Set.of(partition), time)
                     .getOrDefault(partition, end)
                     .thenApply(found -> found < 0 ? last : found)));

@@ -225,8 +225,9 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
             awaitStop(stop.remaining());
             if (!lanes.stream().allMatch(Lane::hasEnded)) {
                 LOG.error(
-                        "{}: some threads still run after the shutdown timeout, probably because a transform "
-                                + "ignores its interrupt or a listener blocks. Their outputs are not committed",
+                        "{}: some threads still run after the shutdown timeout, probably because a listener blocks,"
+                                + " or because a transform ignores its interrupt. The outputs of running transforms are"
+                                + " not committed. A thread dump shows where the threads wait",
                         settings.name);
             }
         } catch (InterruptedException e) {

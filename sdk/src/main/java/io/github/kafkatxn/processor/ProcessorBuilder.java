@@ -261,9 +261,9 @@ public final class ProcessorBuilder<P extends Processor> {
      * processor then repeats the record until the system works again.
      *
      * <p>The processor calls the predicate with the exception that a transform or serde threw, then with each of its
-     * causes. This replaces the default, which is {@link Outages#isOutage}. To extend it, use {@code e ->
-     * Outages.isOutage(e) || e instanceof MyException}. After several calls of this method, an exception is an outage
-     * if one of the predicates matches.
+     * causes. The first call of this method replaces the default, {@link Outages#isOutage}. Each further call adds a
+     * predicate, and one match is enough. To keep the default, use {@code e -> Outages.isOutage(e) || e instanceof
+     * MyException}.
      *
      * @param predicate returns true for an outage; must be thread-safe
      * @return this

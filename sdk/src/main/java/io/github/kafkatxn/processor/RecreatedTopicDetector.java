@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.Uuid;
 
@@ -28,9 +27,6 @@ final class RecreatedTopicDetector {
     /** The id with which this lane has last committed offsets of each topic. */
     private final Map<String, Uuid> committed = new ConcurrentHashMap<>();
 
-    /** The topics whose offsets this lane has committed with more than one id. */
-    private final Set<String> recreated = ConcurrentHashMap.newKeySet();
-
     RecreatedTopicDetector(AdminQueries cluster, StopSignal stop) {
         this.cluster = cluster;
         this.stop = stop;
@@ -39,20 +35,12 @@ final class RecreatedTopicDetector {
     /** This lane has committed offsets of a topic. */
     void committed(String topic, Uuid id) {
         if (!id.equals(Uuid.ZERO_UUID) && !id.equals(committed.get(topic))) {
-            if (committed.containsKey(topic)) {
-                recreated.add(topic);
-            }
             committed.put(topic, id);
         }
     }
 
-    /** {@return whether this lane has ever committed offsets of an older topic with the same name} */
-    boolean isRecreated(String topic, Uuid id) {
-        return hasChanged(topic, id) || recreated.contains(topic);
-    }
-
     /** {@return whether the last commit of this lane was for another topic with the same name} */
-    boolean hasChanged(String topic, Uuid id) {
+    boolean differsFromLastCommit(String topic, Uuid id) {
         Uuid before = committed.get(topic);
         return before != null && isOther(before, id);
     }
@@ -87,7 +75,8 @@ final class RecreatedTopicDetector {
 
     private Map<String, Uuid> changed(Map<String, Optional<Uuid>> ids) {
         Map<String, Uuid> changed = new HashMap<>();
-        ids.forEach((topic, id) -> id.filter(now -> hasChanged(topic, now)).ifPresent(now -> changed.put(topic, now)));
+        ids.forEach((topic, id) ->
+                id.filter(now -> differsFromLastCommit(topic, now)).ifPresent(now -> changed.put(topic, now)));
         return changed;
     }
 

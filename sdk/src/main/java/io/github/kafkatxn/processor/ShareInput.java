@@ -72,8 +72,8 @@ final class ShareInput implements Input {
     private static final double RELEASE_AFTER = 0.75;
 
     private static final String REASONS =
-            " times, and no member has finished it. It may have crashed these members, or its "
-                    + "transform takes longer than share.record.lock.duration.ms";
+            " times, and no member has finished it. The record may have crashed these members,"
+                    + " or they were restarted, or they could not renew its lock";
 
     /** Errors that mean that this member no longer holds the acquisition lock of a record. */
     private static final Set<Class<?>> LOST = Set.of(
@@ -179,15 +179,16 @@ final class ShareInput implements Input {
     /**
      * Buffers a new record, and adds it to {@code ready} unless the broker has delivered it often.
      *
-     * <p>If one record crashes every member, the others must be committed before they run out of deliveries. So the
-     * lane processes them one at a time: in one delivery in order, and in the next delivery in reverse order.
+     * <p>If one record crashes every member, the records acquired with it must not become dead letters. So the lane
+     * processes records with one or two deliveries left one at a time. With two left, it goes forwards and commits the
+     * records before the crashing one. With one left, it goes backwards and commits the records after it.
      */
     private void admit(ConsumerRecord<byte[], byte[]> record, List<BufferedRecord> ready) {
         BufferedRecord buffered = buffer(record);
         int deliveries = deliveries(record);
         int left = settings.maxDeliveries - deliveries;
         if (left <= 0) {
-            lane.failures.reject(buffered, new KafkaException("delivered " + deliveries + REASONS));
+            lane.failures.reject(buffered, new KafkaException("the record was delivered " + deliveries + REASONS));
         } else if (left > 2 || deliveries == 1 || !canRenew) {
             ready.add(buffered);
         } else if (left == 2) {
@@ -402,10 +403,11 @@ final class ShareInput implements Input {
             if (error != null) {
                 possibleDuplicates(locked, error);
                 // The broker has probably released all records of these partitions. Each further commit would be a
-                // duplicate.
+                // duplicate. A release costs a delivery, so records with few deliveries left are processed anyway.
                 release(acquired.values().stream()
                         .filter(record ->
                                 !record.transformed && error.partitions().containsKey(record.queue.partition))
+                        .filter(record -> settings.maxDeliveries - deliveries(record.input) > 3)
                         .toList());
             }
         } catch (KafkaException e) {

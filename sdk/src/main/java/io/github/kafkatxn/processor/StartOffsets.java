@@ -48,7 +48,7 @@ final class StartOffsets {
         this.lane = lane;
     }
 
-    /** Adds a partition. The next call of {@link #takeFound} sends the request. */
+    /** Adds a partition. The next call of {@link #poll} sends the request. */
     void search(PartitionQueue queue, Reason reason, long before) {
         searches.put(queue, new Search(reason, before, null));
     }
@@ -71,7 +71,7 @@ final class StartOffsets {
      *
      * @throws KafkaException if {@code auto.offset.reset=none}, or if the credentials or permissions are wrong
      */
-    void takeFound(ObjLongConsumer<PartitionQueue> start) {
+    void poll(ObjLongConsumer<PartitionQueue> start) {
         if (searches.isEmpty()) {
             return;
         }
@@ -102,7 +102,7 @@ final class StartOffsets {
             throw (KafkaException) cause;
         }
         LOG.warn(
-                "{}: could not fetch the offsets at which to start {}; trying again. The other partitions continue. Reason: {}",
+                "{}: could not fetch the start offsets of {}; trying again. The other partitions continue. Reason: {}",
                 lane,
                 queues,
                 cause.toString());
@@ -139,7 +139,8 @@ final class StartOffsets {
         } else {
             LOG.warn(
                     "{}: offset {} of {} no longer exists; continuing at offset {}. Records may be "
-                            + "missing. If the retention time has deleted them, increase it",
+                            + "missing. If retention has deleted them, increase retention.ms or retention.bytes of"
+                            + " the topic. Otherwise check for an unclean leader election",
                     lane,
                     search.before,
                     partition,

@@ -35,7 +35,10 @@ public record StopReason(Kind kind, String message, Optional<TxnError> error) {
          * A record could not be processed, and no dead letter could be written; or a transform ignores its interrupt.
          */
         POISON_RECORD,
-        /** An outage or a failure of the Kafka cluster lasted longer than {@link ProcessorBuilder#giveUpAfter}. */
+        /**
+         * An outage or a failure of the Kafka cluster lasted longer than {@link ProcessorBuilder#giveUpAfter}, or a
+         * database transaction lasted 5 minutes longer than {@link ProcessorBuilder#transformTimeout}.
+         */
         GAVE_UP,
         /** An {@link Error}, or another exception that the processor does not expect; see the error. */
         UNEXPECTED

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.internal.client.RecordSize;
 import io.github.kafkatxn.processor.OutputTopics.NoAnswerException;
 import java.time.Instant;
 import java.util.Map;

@@ -183,7 +183,7 @@ final class TransformQueue {
      * @param start when it has taken them, in {@link System#nanoTime()}
      * @param now the present time
      */
-    boolean isTurnOver(PartitionQueue queue, long start, long now) {
+    boolean mustPutBack(PartitionQueue queue, long start, long now) {
         long next = nextRetry;
         boolean retry = next != Long.MAX_VALUE && now - next >= 0 && now - noRetryBefore >= 0;
         return paused || retry || now - start > TURN_NANOS || commits.hasTooManyOutputs(queue);

@@ -105,7 +105,7 @@ final class TransformWorker {
         long now = start;
         for (int i = 0; i < records.size(); i++) {
             BufferedRecord record = records.get(i);
-            if (i > 0 && transforms.isTurnOver(record.queue, start, now)) {
+            if (i > 0 && transforms.mustPutBack(record.queue, start, now)) {
                 transforms.putBack(records.subList(i, records.size()));
                 return;
             }

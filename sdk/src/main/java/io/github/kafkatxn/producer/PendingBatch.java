@@ -1,5 +1,6 @@
 package io.github.kafkatxn.producer;
 
+import io.github.kafkatxn.internal.client.RecordSize;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
@@ -25,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * the producer, or by the caller at its deadline. After the deadline, the producer must not begin to commit the batch.
  */
 final class PendingBatch {
-    /** A smaller record fits into the spare bytes of another record's batch. */
-    private static final int TINY_BYTES = 100;
+    /** KafkaProducer can add a record below this size to the record batch of a large record, even after a split. */
+    private static final int TINY_BYTES = 200;
 
     /** Hardly any topic has a smaller {@code max.message.bytes}. */
     private static final int LARGE_BYTES = 8_000;
@@ -68,11 +69,12 @@ final class PendingBatch {
 
     /**
      * {@return the records, in parts that the producer must flush separately} KafkaProducer splits a record batch that
-     * is too large for its topic, but cannot separate a tiny record from a large one. It would try until the deadline.
-     * So if there is a tiny record, each large record that is the largest so far for its topic has its own part.
+     * is too large for its topic, but cannot separate a tiny record from a large one. It would repeat the split until
+     * the deadline. So if there is a tiny record, the producer flushes a large record alone. This is not needed if an
+     * earlier record for the same topic was at least as large.
      */
     List<List<ProducerRecord<byte[], byte[]>>> parts() {
-        if (records.stream().noneMatch(record -> size(record) < TINY_BYTES)) {
+        if (records.stream().noneMatch(record -> RecordSize.of(record) < TINY_BYTES)) {
             return List.of(records);
         }
         List<List<ProducerRecord<byte[], byte[]>>> parts = new ArrayList<>();
@@ -80,8 +82,8 @@ final class PendingBatch {
         int from = 0;
         for (int i = 0; i < records.size(); i++) {
             ProducerRecord<byte[], byte[]> record = records.get(i);
-            if (size(record) > largest.getOrDefault(record.topic(), LARGE_BYTES)) {
-                largest.put(record.topic(), size(record));
+            if (RecordSize.of(record) > largest.getOrDefault(record.topic(), LARGE_BYTES)) {
+                largest.put(record.topic(), RecordSize.of(record));
                 parts.add(records.subList(from, i));
                 parts.add(List.of(record));
                 from = i + 1;
@@ -90,10 +92,6 @@ final class PendingBatch {
         parts.add(records.subList(from, records.size()));
         parts.removeIf(List::isEmpty);
         return parts;
-    }
-
-    private static int size(ProducerRecord<byte[], byte[]> record) {
-        return (record.key() == null ? 0 : record.key().length) + (record.value() == null ? 0 : record.value().length);
     }
 
     Set<String> topics() {

@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
@@ -205,20 +207,62 @@ class RecreatedInputTopicTest {
             probe().awaitCommittedOffset(topics.group(), topics.partition(0), 0);
             feed(topics, 0, 1);
             assertExactlyOnce(topics);
-            List<FaultRule> held = Stream.of(ApiKey.FETCH, ApiKey.HEARTBEAT, ApiKey.JOIN_GROUP)
-                    .map(this::holdEvery)
-                    .toList();
-            probe().deleteTopic(topics.in());
-            probe().createTopic(topics.in(), 24);
-            append(
-                    topics,
-                    IntStream.range(0, 48)
-                            .mapToObj(i -> new ProducerRecord<>(topics.in(), i % 24, "key", "new" + i))
-                            .toList());
-            held.forEach(FaultRule::remove);
+            recreateWithRecords(topics, 24, 2, ApiKey.FETCH, ApiKey.HEARTBEAT, ApiKey.JOIN_GROUP);
 
             eventually("all records").until(() -> events.processed() >= 49);
             assertEachOnceInAnyOrder(topics);
+        }
+
+        /** No lane has committed since the restart. */
+        @Test
+        void withTheResetPolicyLatestEachLaneReadsTheNewTopicFromTheStart() {
+            Topics topics = topics(1);
+            processAll(topics, Protocol.CLASSIC);
+            ProcessorEvents events = new ProcessorEvents();
+            FaultRule fetch = fetches(topics);
+            start(settings(topics, Protocol.CLASSIC, events)
+                    .lanes(2)
+                    .consumerProperty("auto.offset.reset", "latest")
+                    .on(topics.input(), topics.copy()));
+            fetch.awaitHit();
+            recreateWithRecords(topics, 2, 15, ApiKey.FETCH, ApiKey.HEARTBEAT, ApiKey.JOIN_GROUP);
+
+            eventually("all records").until(() -> events.processed() >= 30);
+            assertEachOnceInAnyOrder(topics);
+        }
+
+        /** The member keeps the old partition, with its position, when it receives the added ones. */
+        @Test
+        void aTopicRecreatedWithMorePartitionsIsReadFromTheStart() {
+            Topics topics = topics(1);
+            processAll(topics, Protocol.CLASSIC);
+            ProcessorEvents events = new ProcessorEvents();
+            FaultRule fetch = fetches(topics);
+            start(settings(topics, Protocol.CLASSIC, events)
+                    .consumerProperty("partition.assignment.strategy", CooperativeStickyAssignor.class.getName())
+                    .commitInterval(Duration.ofMillis(500))
+                    .on(topics.input(), (record, outputs) -> {
+                        takeTime(Duration.ofMillis(10));
+                        topics.copy().transform(record, outputs);
+                    }));
+            fetch.awaitHit();
+            recreateWithRecords(topics, 8, 15, ApiKey.FETCH, ApiKey.JOIN_GROUP);
+
+            eventually("all records").until(() -> events.processed() >= 120);
+            assertEachOnceInAnyOrder(topics);
+        }
+
+        /** Recreates the topic and fills each partition, while the brokers hold these requests. */
+        private void recreateWithRecords(Topics topics, int partitions, int records, ApiKey... requests) {
+            List<FaultRule> held = Stream.of(requests).map(this::holdEvery).toList();
+            probe().deleteTopic(topics.in());
+            probe().createTopic(topics.in(), partitions);
+            append(
+                    topics,
+                    IntStream.range(0, partitions * records)
+                            .mapToObj(i -> new ProducerRecord<>(topics.in(), i % partitions, "key", "new" + i))
+                            .toList());
+            held.forEach(FaultRule::remove);
         }
 
         FaultRule describedAs(Topics topics, Uuid id, int times) {

@@ -7,6 +7,7 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.processor.Guarantee;
+import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
@@ -99,6 +100,24 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
         assertThat(events.possibleDuplicates()).isNotEmpty();
     }
 
+    /** Each release adds a delivery, also to the records whose transform has not started. */
+    @Test
+    void failedAcknowledgementsDoNotUseUpTheDeliveriesOfWaitingRecords() {
+        Topics topics = shareTopics(1);
+        feed(topics, 0, 100);
+        AtomicInteger calls = new AtomicInteger();
+
+        startShare(topics, withLongTimeouts(settings(topics)), (record, outputs) -> {
+            if (calls.incrementAndGet() % 15 == 0 && calls.get() <= 60) {
+                cluster().faults().on(ApiKey.SHARE_ACKNOWLEDGE).once().closeAfterHandling();
+            }
+            takeTime(Duration.ofMillis(20));
+            topics.copy().transform(record, outputs);
+        });
+
+        assertEachAtLeastOnce(topics);
+    }
+
     @Test
     void aRecordThatLosesItsLockDuringItsCommitIsAPossibleDuplicate() {
         Topics topics = shareTopicsWithShortLocks();
@@ -111,10 +130,11 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
             topics.copy().transform(record, outputs);
         });
         commit.awaitHit();
+        int before = calls.get();
 
         FaultRule renewals =
                 cluster().faults().on(ApiKey.SHARE_ACKNOWLEDGE).everyTime().answerWith(Errors.INVALID_RECORD_STATE);
-        eventually("a second delivery").until(() -> calls.get() > 1);
+        eventually("another delivery").until(() -> calls.get() > before);
         renewals.remove();
         commit.release();
 

@@ -1,4 +1,4 @@
-package io.github.kafkatxn.processor;
+package io.github.kafkatxn.internal.client;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Header;
@@ -6,13 +6,14 @@ import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /** The size of a record as the producer calculates it to compare it with {@code max.request.size}. */
-final class RecordSize {
+public final class RecordSize {
     /** Header of a record batch, and the longest attributes, timestamp and offset of a record. */
     private static final int OVERHEAD = 61 + 21;
 
     private RecordSize() {}
 
-    static int of(ProducerRecord<byte[], byte[]> record) {
+    /** {@return the size in bytes of a record batch with only this record} */
+    public static int of(ProducerRecord<byte[], byte[]> record) {
         int size = OVERHEAD + field(record.key()) + field(record.value());
         Header[] all = record.headers().toArray();
         for (Header header : all) {
@@ -21,7 +22,8 @@ final class RecordSize {
         return size + varint(all.length);
     }
 
-    static int of(Header header) {
+    /** {@return the size of a header in bytes} */
+    public static int of(Header header) {
         int name = Utils.utf8Length(header.key());
         return varint(name) + name + field(header.value());
     }
