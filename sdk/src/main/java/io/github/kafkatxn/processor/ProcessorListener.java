@@ -166,7 +166,7 @@ public interface ProcessorListener {
      *
      * @param lane number of the lane
      * @param partition the partition
-     * @param from the position that no longer exists
+     * @param from the position that no longer exists, or -1 if the lane does not know it
      * @param to the new position
      */
     default void onPositionReset(int lane, TopicPartition partition, long from, long to) {}

@@ -10,6 +10,7 @@ import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -70,27 +71,34 @@ final class PendingBatch {
     /**
      * {@return the records, in parts that the producer must flush separately} KafkaProducer splits a record batch that
      * is too large for its topic, but cannot separate a tiny record from a large one. It would repeat the split until
-     * the deadline. So if there is a tiny record, the producer flushes a large record alone. This is not needed if an
-     * earlier record for the same topic was at least as large.
+     * the deadline. So no part contains both for one topic, unless an earlier part had a record that was at least as
+     * large.
      */
     List<List<ProducerRecord<byte[], byte[]>>> parts() {
-        if (records.stream().noneMatch(record -> RecordSize.of(record) < TINY_BYTES)) {
-            return List.of(records);
-        }
         List<List<ProducerRecord<byte[], byte[]>>> parts = new ArrayList<>();
-        Map<String, Integer> largest = new HashMap<>();
+        Map<String, Integer> accepted = new HashMap<>();
+        Map<String, Integer> large = new HashMap<>();
+        Set<String> tiny = new HashSet<>();
         int from = 0;
         for (int i = 0; i < records.size(); i++) {
-            ProducerRecord<byte[], byte[]> record = records.get(i);
-            if (RecordSize.of(record) > largest.getOrDefault(record.topic(), LARGE_BYTES)) {
-                largest.put(record.topic(), RecordSize.of(record));
+            String topic = records.get(i).topic();
+            int size = RecordSize.of(records.get(i));
+            boolean isTiny = size < TINY_BYTES;
+            boolean isLarge = size > accepted.getOrDefault(topic, LARGE_BYTES);
+            if ((isTiny && large.containsKey(topic)) || (isLarge && tiny.contains(topic))) {
                 parts.add(records.subList(from, i));
-                parts.add(List.of(record));
-                from = i + 1;
+                from = i;
+                accepted.putAll(large);
+                large.clear();
+                tiny.clear();
+            }
+            if (isTiny) {
+                tiny.add(topic);
+            } else if (isLarge) {
+                large.merge(topic, size, Math::max);
             }
         }
         parts.add(records.subList(from, records.size()));
-        parts.removeIf(List::isEmpty);
         return parts;
     }
 

@@ -84,17 +84,19 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
         Topics topics = shareTopics(1);
         feed(topics, 0, 20);
         ProcessorEvents events = new ProcessorEvents();
-        FaultRule moved =
-                cluster().faults().on(ApiKey.SHARE_ACKNOWLEDGE).once().answerWith(Errors.NOT_LEADER_OR_FOLLOWER);
+        cluster().moveLeader(topics.partition(0), 0);
+        AtomicInteger calls = new AtomicInteger();
 
         startShare(topics, withLongTimeouts(settings(topics)).listener(events), (record, outputs) -> {
-            if (record.offset() == 1 && record.deliveryCount().orElseThrow() == 1) {
+            int call = calls.incrementAndGet();
+            if (call == 1) {
+                cluster().moveLeader(topics.partition(0), 1);
+            } else if (call == 2 && record.offset() == 1) {
                 // Only the release of the record ends this wait.
                 new CountDownLatch(1).await();
             }
             topics.copy().transform(record, outputs);
         });
-        moved.awaitHit();
 
         assertEachAtLeastOnce(topics);
         assertThat(events.possibleDuplicates()).isNotEmpty();
@@ -104,11 +106,11 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
     @Test
     void failedAcknowledgementsDoNotUseUpTheDeliveriesOfWaitingRecords() {
         Topics topics = shareTopics(1);
-        feed(topics, 0, 100);
+        feed(topics, 0, 150);
         AtomicInteger calls = new AtomicInteger();
 
         startShare(topics, withLongTimeouts(settings(topics)), (record, outputs) -> {
-            if (calls.incrementAndGet() % 15 == 0 && calls.get() <= 60) {
+            if (calls.incrementAndGet() % 15 == 0 && calls.get() <= 120) {
                 cluster().faults().on(ApiKey.SHARE_ACKNOWLEDGE).once().closeAfterHandling();
             }
             takeTime(Duration.ofMillis(20));
