@@ -8,8 +8,10 @@ import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.processor.Guarantee;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
@@ -107,17 +109,21 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
     void failedAcknowledgementsDoNotUseUpTheDeliveriesOfWaitingRecords() {
         Topics topics = shareTopics(1);
         feed(topics, 0, 150);
+        List<FaultRule> faults = new CopyOnWriteArrayList<>();
         AtomicInteger calls = new AtomicInteger();
 
         startShare(topics, withLongTimeouts(settings(topics)), (record, outputs) -> {
             if (calls.incrementAndGet() % 15 == 0 && calls.get() <= 120) {
-                cluster().faults().on(ApiKey.SHARE_ACKNOWLEDGE).once().closeAfterHandling();
+                faults.add(
+                        cluster().faults().on(ApiKey.SHARE_ACKNOWLEDGE).once().closeAfterHandling());
             }
             takeTime(Duration.ofMillis(20));
             topics.copy().transform(record, outputs);
         });
 
         assertEachAtLeastOnce(topics);
+        // The tests of this class share the cluster, and some faults may be unused.
+        faults.forEach(FaultRule::remove);
     }
 
     @Test
