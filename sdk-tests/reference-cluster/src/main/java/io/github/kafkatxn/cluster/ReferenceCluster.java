@@ -267,7 +267,8 @@ public final class ReferenceCluster implements AutoCloseable {
     }
 
     /**
-     * Reads all records of a topic that a {@code read_committed} consumer can read now.
+     * Reads all records of a topic that a {@code read_committed} consumer can read. A commit returns before its records
+     * are visible, so this method first waits up to 2 seconds for the markers of committed transactions.
      *
      * @param topic an existing topic
      * @return the records, ordered by partition and offset

@@ -35,6 +35,10 @@ import org.jspecify.annotations.Nullable;
 /** Creates topics, and writes and reads their records on the threads of the nodes, without a client. */
 final class TopicRecords {
     private static final Duration MAX_WAIT = Duration.ofSeconds(60);
+
+    /** Short, because a test may hold the markers back. */
+    private static final Duration MARKER_WAIT = Duration.ofSeconds(2);
+
     private static final int POLL_MILLIS = 5;
 
     private final ControllerThread controller;
@@ -106,7 +110,8 @@ final class TopicRecords {
         }
     }
 
-    List<TopicRecord> committed(String topic) {
+    synchronized List<TopicRecord> committed(String topic) {
+        awaitMarkers(System.nanoTime(), MARKER_WAIT);
         List<TopicRecord> records = new ArrayList<>();
         for (int partition = 0; partition < require(topic).partitions().size(); partition++) {
             records.addAll(committed(new TopicPartition(topic, partition), 0));
@@ -146,7 +151,7 @@ final class TopicRecords {
     synchronized void awaitLagZero(String group) {
         long start = System.nanoTime();
         // A commit returns before its markers make the input records visible.
-        awaitMarkers(group, start);
+        awaitMarkers(start, MAX_WAIT);
         Map<TopicPartition, Integer> lag = lag(group);
         while (lag.isEmpty() || lag.values().stream().anyMatch(records -> records > 0)) {
             if (System.nanoTime() - start > MAX_WAIT.toNanos()) {
@@ -155,27 +160,27 @@ final class TopicRecords {
                                 ? "group " + group + " has neither members nor committed offsets after " + MAX_WAIT
                                 : "group " + group + " still has unprocessed records after " + MAX_WAIT + ": " + lag);
             }
-            pause(group);
+            pause();
             lag = lag(group);
         }
         // The marker for the offsets can arrive before the markers for the outputs.
-        awaitMarkers(group, start);
+        awaitMarkers(start, MAX_WAIT);
     }
 
-    private void awaitMarkers(String group, long start) {
+    private void awaitMarkers(long start, Duration limit) {
         Set<String> committing = new HashSet<>(state.committingTransactions());
-        while (!committing.isEmpty() && System.nanoTime() - start < MAX_WAIT.toNanos()) {
-            pause(group);
+        while (!committing.isEmpty() && System.nanoTime() - start < limit.toNanos()) {
+            pause();
             committing.retainAll(state.committingTransactions());
         }
     }
 
-    private void pause(String group) {
+    private void pause() {
         try {
             TimeUnit.MILLISECONDS.timedWait(this, POLL_MILLIS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while waiting for group " + group, e);
+            throw new IllegalStateException("interrupted while waiting for the cluster", e);
         }
     }
 

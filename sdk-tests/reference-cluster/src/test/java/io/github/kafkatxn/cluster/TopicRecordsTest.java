@@ -49,6 +49,21 @@ class TopicRecordsTest {
     }
 
     @Test
+    void recordsAreReturnedImmediatelyAfterTheirCommit(ReferenceCluster kafka) {
+        kafka.createTopics("a");
+        kafka.faults().onTransaction("pool").delayBeforeMarkers(Duration.ofMillis(200));
+        kafka.faults().on(ApiKey.END_TXN).transactionalId("pool").delayAnswer(Duration.ofMillis(1));
+        try (var producer = producer(kafka, Map.of("transactional.id", "pool/random/0"))) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            assertThat(producer.send(new ProducerRecord<>("a", "committed"))).succeedsWithin(Duration.ofSeconds(60));
+            producer.commitTransaction();
+
+            assertThat(kafka.records("a")).extracting(TopicRecord::value).containsExactly("committed");
+        }
+    }
+
+    @Test
     void onlyCommittedRecordsAreReturned(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("a");
         kafka.produce("a", null, "first");

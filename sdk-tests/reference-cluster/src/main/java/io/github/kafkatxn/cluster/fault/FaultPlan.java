@@ -27,7 +27,8 @@ public interface FaultPlan {
     /**
      * Plans a fault inside the transaction coordinator, between the steps of a commit or abort.
      *
-     * @param transactionalId the transactional id
+     * @param transactionalId the transactional id, or its part before a slash: the id in the settings of a pool, or the
+     *     group id of a processor
      * @return the fault without an effect; call one of its methods that return a {@link FaultRule}
      */
     TransactionFault onTransaction(String transactionalId);

@@ -40,7 +40,8 @@ public interface Selection<S extends Selection<S>> {
     /**
      * Selects requests that contain a transactional id.
      *
-     * @param transactionalId the transactional id
+     * @param transactionalId the transactional id, or its part before a slash: the id in the settings of a pool, or the
+     *     group id of a processor
      * @return this
      */
     S transactionalId(String transactionalId);

@@ -57,9 +57,13 @@ abstract class SelectionBuilder<S extends Selection<S>> implements Selection<S> 
         require("transactional id", FieldReader::hasTransactionalId);
         return and(
                 "transactional id " + transactionalId,
-                received -> fields(received)
-                        .transactionalIds(received.request().body())
-                        .contains(transactionalId));
+                received -> fields(received).transactionalIds(received.request().body()).stream()
+                        .anyMatch(id -> matches(id, transactionalId)));
+    }
+
+    /** Pools and processors append a slash and a random text to the id that a test knows. */
+    static boolean matches(String transactionalId, String selected) {
+        return transactionalId.equals(selected) || transactionalId.startsWith(selected + "/");
     }
 
     @Override

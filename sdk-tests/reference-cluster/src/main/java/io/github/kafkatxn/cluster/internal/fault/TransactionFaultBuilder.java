@@ -96,7 +96,7 @@ final class TransactionFaultBuilder implements TransactionFault {
                 "transactional id " + transactionalId + suffix + ", " + trigger + ": " + description,
                 trigger,
                 next -> next.step() == step
-                        && next.transactionalId().equals(transactionalId)
+                        && SelectionBuilder.matches(next.transactionalId(), transactionalId)
                         && selected.includes(next.commit()),
                 effect);
     }
