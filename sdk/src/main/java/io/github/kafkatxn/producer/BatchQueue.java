@@ -133,7 +133,11 @@ final class BatchQueue {
         boolean canTakeFailed = !failed.isEmpty() && busyWithFailed.size() < maxBusyWithFailed;
         if (canTakeFailed && (preferFailed || waiting.isEmpty())) {
             busyWithFailed.add(Thread.currentThread());
-            return failed.poll();
+            // A new batch may be for an available partition of the topic.
+            PendingBatch next =
+                    failed.stream().filter(PendingBatch::isNew).findFirst().orElse(failed.getFirst());
+            failed.remove(next);
+            return next;
         }
         return waiting.poll();
     }

@@ -15,6 +15,8 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.TransactionDescription;
+import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
@@ -64,16 +66,51 @@ final class InitDiagnosis {
                     return "No broker answers at bootstrap.servers=" + servers
                             + ". Check the addresses and the network.";
                 }
+                KafkaFuture<TransactionDescription> described = describe(admin, settings);
                 // The settings first, because the search for the coordinator can use up the time.
                 String decisive = settingsOf(admin, nodes, settings, deadline);
+                String coordinator = coordinator(settings, deadline);
+                TransactionDescription previous = get(described, deadline);
+                if (previous != null && isEnding(previous)) {
+                    return "The previous transaction of " + settings.transactionalId() + " is still in the state "
+                            + previous.state() + ". Check the leaders and in-sync replicas of its partitions: "
+                            + previous.topicPartitions() + ".";
+                }
                 return "Brokers answering: " + nodes.size() + "; coordinator of " + settings.transactionalId() + ": "
-                        + coordinator(settings, deadline) + "; " + decisive + ".";
+                        + coordinator + "; " + decisive + ".";
             } finally {
                 admin.close(Duration.ZERO);
             }
         } catch (KafkaException e) {
             return "Could not connect to the brokers at bootstrap.servers=" + servers + ": " + e.getMessage() + ".";
         }
+    }
+
+    /**
+     * {@return whether the coordinator has decided the previous transaction of the id, but not written all its markers}
+     */
+    static boolean waitsForMarkers(ProducerSettings settings) {
+        Deadline deadline = Deadline.in(share(settings.callTimeout()));
+        try {
+            Admin admin = Admin.create(adminProperties(settings, deadline));
+            try {
+                TransactionDescription previous = get(describe(admin, settings), deadline);
+                return previous != null && isEnding(previous);
+            } finally {
+                admin.close(Duration.ZERO);
+            }
+        } catch (KafkaException e) {
+            return false;
+        }
+    }
+
+    private static KafkaFuture<TransactionDescription> describe(Admin admin, ProducerSettings settings) {
+        return admin.describeTransactions(List.of(settings.transactionalId())).description(settings.transactionalId());
+    }
+
+    private static boolean isEnding(TransactionDescription transaction) {
+        return transaction.state() == TransactionState.PREPARE_ABORT
+                || transaction.state() == TransactionState.PREPARE_COMMIT;
     }
 
     /**

@@ -144,6 +144,11 @@ final class PendingBatch {
                 : "a producer was sending the records to the topics " + topics();
     }
 
+    /** {@return whether no producer has tried to send this batch yet} */
+    synchronized boolean isNew() {
+        return producerSettings == null;
+    }
+
     /** A producer begins an attempt. */
     synchronized void startSending(ProducerSettings settings) {
         producerSettings = settings;

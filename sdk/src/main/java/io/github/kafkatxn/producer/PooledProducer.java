@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One producer of a {@link TransactionPool}, with the thread that owns its transactions. It commits one batch after
  * another. If the producer fails, this thread replaces it with a new one that has the same transactional id, which ends
- * the transaction of the old one.
+ * the transaction of the old one. If an unavailable partition delays that end, the thread continues with a new id.
  */
 final class PooledProducer extends Thread {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionPool.class);
@@ -32,8 +32,9 @@ final class PooledProducer extends Thread {
     private static final int INITS_PER_CLIENT = 8;
 
     private final BatchQueue queue;
-    private final ProducerSettings settings;
-    private final ListenerNotifier listeners;
+    private final String firstId;
+    private volatile ProducerSettings settings;
+    private int replacedIds;
     private final IntervalFunction backoff = IntervalFunction.ofExponentialRandomBackoff(20, 2, 0.2, 200);
     private volatile TransactionalProducer<byte[], byte[]> producer;
     private int failures;
@@ -46,7 +47,7 @@ final class PooledProducer extends Thread {
         setDaemon(true);
         this.queue = queue;
         this.settings = settings;
-        this.listeners = new ListenerNotifier(settings.transactionalId(), settings.listeners());
+        this.firstId = settings.transactionalId();
         this.producer = create();
     }
 
@@ -70,6 +71,10 @@ final class PooledProducer extends Thread {
     private void connectAndCommit() {
         TxnError error = producer.init().error().orElse(null);
         for (int calls = 1; error != null && error.action() == Action.RETRY_CALL && calls < INITS_PER_CLIENT; calls++) {
+            if (InitDiagnosis.waitsForMarkers(settings)) {
+                replaceId(error);
+                return;
+            }
             cannotConnect(error);
             error = producer.init().error().orElse(null);
         }
@@ -80,6 +85,22 @@ final class PooledProducer extends Thread {
         } else {
             cannotConnect(error);
         }
+        replaceProducer();
+    }
+
+    /**
+     * The old id cannot begin a transaction before each partition of its last one has a marker. That transaction is
+     * already decided, so the coordinator completes it without a producer.
+     */
+    private void replaceId(TxnError error) {
+        String id = firstId + "." + ++replacedIds;
+        LOG.warn(
+                "{}: continuing with the transactional id {}: {}", settings.transactionalId(), id, error.description());
+        settings = settings.toBuilder().transactionalId(id).build();
+        replaceProducer();
+    }
+
+    private void replaceProducer() {
         if (!queue.isStopped()) {
             producer.close(CLOSE_AFTER_FAILURE);
             producer = create();
@@ -173,7 +194,8 @@ final class PooledProducer extends Thread {
             return false;
         }
         boolean inDoubt = false;
-        if (failure == null && batch.startCommit(listeners)) {
+        if (failure == null
+                && batch.startCommit(new ListenerNotifier(settings.transactionalId(), settings.listeners()))) {
             failure = commitUntilDeadline(transaction, batch);
             if (failure == null) {
                 lastDuration = Duration.ofNanos(System.nanoTime() - start);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultPlan;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.metrics.TransactionMetrics;
 import io.github.kafkatxn.producer.ProducerSettings;
@@ -62,6 +63,39 @@ class PoolFailuresTest extends ProducerContract {
                 notInSync.remove();
             }
         }
+    }
+
+    /** A partition without enough in-sync replicas also rejects the marker of the abort. */
+    @Test
+    void aTransactionThatCannotBeAbortedYetDoesNotKeepItsProducer() {
+        String out = topic("out");
+        String unavailable = topic("unavailable");
+        FaultPlan faults = target.cluster().faults();
+        FaultRule records =
+                faults.on(ApiKey.PRODUCE).topic(unavailable).everyTime().dropAfterHandling();
+        FaultRule markers = faults.on(ApiKey.WRITE_TXN_MARKERS)
+                .topic(unavailable)
+                .everyTime()
+                .answerWith(Errors.NOT_ENOUGH_REPLICAS);
+        try (CapturedLog log = new CapturedLog();
+                TransactionPool<String, String> pool = pool(defaults(), 1)) {
+            assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
+            eventually("a record for the unavailable partition").until(() -> {
+                assertThat(send(pool, Duration.ofSeconds(1), unavailable, "x")).isInstanceOf(NotCommitted.class);
+                return records.hits() > 0;
+            });
+
+            assertThat(send(pool, LONG, out, "b")).isInstanceOf(Committed.class);
+            assertThat(log.lines("continuing with the transactional id"))
+                    .singleElement()
+                    .asString()
+                    .contains("PrepareAbort", unavailable + "-0");
+        } finally {
+            records.remove();
+            markers.remove();
+        }
+        assertThat(probe().committedValues(out)).containsExactly("a", "b");
+        assertThat(probe().committedValues(unavailable)).isEmpty();
     }
 
     /**
