@@ -46,6 +46,7 @@ class OutagesTest {
                 new DisconnectException("the schema registry has answered with 502"),
                 new ThrottlingQuotaExceededException("the schema registry has answered with 429"),
                 new SQLTransientConnectionException("no connection in the pool"),
+                new SQLException("Connection is closed"),
                 new SQLException("canceling statement due to statement timeout", "57014"),
                 new SQLException("the database system is starting up", "57P03"));
     }

@@ -43,7 +43,7 @@ public final class Bank {
         var dataSource = new HikariDataSource();
         dataSource.setJdbcUrl(url);
         dataSource.addDataSourceProperty("socketTimeout", "60");
-        dataSource.setConnectionInitSql("SET idle_in_transaction_session_timeout = '10s'");
+        dataSource.addDataSourceProperty("options", "-c idle_in_transaction_session_timeout=10s");
         return dataSource;
     }
 

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.spring;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.CommonClientConfigs;
@@ -10,6 +11,8 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.BeanUtils;
 import org.springframework.boot.kafka.autoconfigure.KafkaConnectionDetails;
 import org.springframework.boot.kafka.autoconfigure.KafkaProperties;
@@ -20,6 +23,8 @@ import org.springframework.boot.ssl.SslBundle;
 @SuppressWarnings(
         "removal") // KafkaConfigBuilder replaces the build methods in Spring Boot 4.2, but 4.0 and 4.1 lack it.
 final class ClientProperties {
+    private static final Logger LOG = LoggerFactory.getLogger(Processors.class);
+
     /** The library chooses these itself. Their values in {@code spring.kafka.*} are for listeners and templates. */
     private static final Set<String> IGNORED = Set.of(
             ConsumerConfig.GROUP_ID_CONFIG,
@@ -91,6 +96,28 @@ final class ClientProperties {
             throw new IllegalArgumentException(prefix + " cannot use partitioner.class=" + partitioner + ". Set "
                     + prefix + ".producer-properties.partitioner.class to an empty string. Kafka's default"
                     + " partitioner then applies to each record that does not name its partition");
+        }
+        return properties;
+    }
+
+    /**
+     * Removes {@code spring.json.*}. These settings are for listeners and templates, and would override the type of the
+     * serde of a topic.
+     *
+     * @param kept the properties that the application has set for this client alone
+     * @param setting where the application can set them
+     */
+    static Map<String, Object> withoutJsonSettings(Map<String, Object> properties, Set<String> kept, String setting) {
+        List<String> ignored = properties.keySet().stream()
+                .filter(key -> key.startsWith("spring.json.") && !kept.contains(key))
+                .toList();
+        if (!ignored.isEmpty()) {
+            LOG.info(
+                    "Ignoring {} from spring.kafka.*, because they are meant for listeners and templates."
+                            + " Configure a JSON serde either with its methods or in {}, not both",
+                    ignored,
+                    setting);
+            ignored.forEach(properties::remove);
         }
         return properties;
     }

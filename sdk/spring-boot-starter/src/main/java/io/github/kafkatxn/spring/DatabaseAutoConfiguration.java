@@ -81,7 +81,9 @@ public final class DatabaseAutoConfiguration {
                 database,
                 String.valueOf(producer.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG)),
                 String.valueOf(outbox.name()));
-        producer.forEach(builder::property);
+        ClientProperties.withoutJsonSettings(
+                        producer, outbox.producerProperties().keySet(), "kafka-txn.outbox.producer-properties")
+                .forEach(builder::property);
         return builder.pollInterval(outbox.pollInterval())
                 .takeoverAfter(outbox.takeoverAfter())
                 .start();

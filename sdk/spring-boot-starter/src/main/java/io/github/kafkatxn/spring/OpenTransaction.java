@@ -21,6 +21,7 @@ final class OpenTransaction implements TransactionSynchronization, PriorityOrder
     private final Object resourceKey;
     private final TransactionStatus status;
     private boolean committed;
+    private Runnable beforeSuspend = () -> {};
 
     private OpenTransaction(DataSource dataSource, TransactionStatus status) {
         this.status = status;
@@ -75,6 +76,16 @@ final class OpenTransaction implements TransactionSynchronization, PriorityOrder
                         .filter(name -> !name.startsWith("org.hibernate.proxy."))
                         .anyMatch(name ->
                                 name.startsWith("org.hibernate.") || name.startsWith("org.eclipse.persistence.")));
+    }
+
+    /** Sets code that runs before Spring suspends this transaction. If it throws, the transaction stays active. */
+    void beforeSuspend(Runnable code) {
+        beforeSuspend = code;
+    }
+
+    @Override
+    public void suspend() {
+        beforeSuspend.run();
     }
 
     @Override

@@ -9,15 +9,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.apache.kafka.clients.CommonClientConfigs;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Builds processors. Each source overrides the one before: {@code spring.kafka.*}, definition, properties, customizers.
  */
 final class ProcessorFactory {
-    private static final Logger LOG = LoggerFactory.getLogger(Processors.class);
 
     private final ClientProperties clients;
     private final GroupIds groupIds;
@@ -61,27 +59,11 @@ final class ProcessorFactory {
         ProcessorBuilder<?> builder = properties.shareGroup()
                 ? ShareProcessor.builder(servers, groupId)
                 : ExactlyOnceProcessor.builder(servers, groupId);
-        withoutJsonSettings(name, consumer).forEach(builder::consumerProperty);
-        withoutJsonSettings(name, clients.producer(name)).forEach(builder::producerProperty);
+        String own = "kafka-txn.processors." + name + ".client-properties";
+        ClientProperties.withoutJsonSettings(consumer, Set.of(), own).forEach(builder::consumerProperty);
+        ClientProperties.withoutJsonSettings(clients.producer(name), Set.of(), own)
+                .forEach(builder::producerProperty);
         return builder;
-    }
-
-    /** These settings are for listeners and templates. They would override the type of the serde of a topic. */
-    private static Map<String, Object> withoutJsonSettings(String name, Map<String, Object> properties) {
-        List<String> ignored = properties.keySet().stream()
-                .filter(key -> key.startsWith("spring.json."))
-                .toList();
-        if (!ignored.isEmpty()) {
-            LOG.info(
-                    "{}: ignoring {} from spring.kafka.*, because they are meant for listeners and templates."
-                            + " Configure a JSON serde either with its methods or in"
-                            + " kafka-txn.processors.{}.client-properties, not both",
-                    name,
-                    ignored,
-                    name);
-            ignored.forEach(properties::remove);
-        }
-        return properties;
     }
 
     /** After the shutdown phase, Spring closes the beans that a transform may still use. */

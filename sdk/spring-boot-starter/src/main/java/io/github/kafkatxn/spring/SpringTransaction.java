@@ -2,6 +2,7 @@ package io.github.kafkatxn.spring;
 
 import io.github.kafkatxn.jdbc.JdbcTransaction;
 import java.sql.Connection;
+import java.sql.SQLTransactionRollbackException;
 import javax.sql.DataSource;
 import org.apache.kafka.common.config.ConfigException;
 import org.slf4j.Logger;
@@ -24,6 +25,12 @@ final class SpringTransaction implements JdbcTransaction {
     private final Connection connection;
     private boolean committed;
 
+    /** The transaction contains the changes of an earlier record, and the next record may be running. */
+    private boolean shared;
+
+    /** The current record has called a method that runs outside of this transaction. */
+    private boolean suspended;
+
     SpringTransaction(PlatformTransactionManager manager, DataSource dataSource) {
         this.manager = manager;
         this.resourceKey = TransactionManagers.resourceKey(dataSource);
@@ -37,6 +44,24 @@ final class SpringTransaction implements JdbcTransaction {
         // Without this call, the holder would release the connection after each statement of a JdbcTemplate.
         holder.requested();
         this.connection = holder.getConnection();
+        OpenTransaction.of(dataSource)
+                .ifPresent(open -> open.beforeSuspend(() -> {
+                    suspended = true;
+                    requireOwnTransactionIfSuspended();
+                }));
+    }
+
+    /**
+     * A method outside of this transaction would not see the changes of earlier records, and would wait for their locks
+     * forever. The SQL state makes the processor repeat the record alone, as after a deadlock.
+     */
+    private void requireOwnTransactionIfSuspended() {
+        if (suspended && shared) {
+            String message = "This record shares its transaction with earlier records, so it cannot call a method with"
+                    + " REQUIRES_NEW, NOT_SUPPORTED or another transaction manager. The processor repeats it in a"
+                    + " transaction of its own. To avoid this exception, use withTransactionPerRecord()";
+            throw new IllegalStateException(message, new SQLTransactionRollbackException(message, "40000"));
+        }
     }
 
     @Override
@@ -67,6 +92,8 @@ final class SpringTransaction implements JdbcTransaction {
      */
     @Override
     public boolean endRecord() {
+        // The transform may have caught the exception.
+        requireOwnTransactionIfSuspended();
         if (status.isRollbackOnly()) {
             throw new IllegalStateException(
                     "The transform has returned, but Spring has marked its transaction as rollback-only."
@@ -74,9 +101,12 @@ final class SpringTransaction implements JdbcTransaction {
                             + " list that exception in noRollbackFor");
         }
         status.flush();
-        if (hasCallbacks()) {
-            return false;
-        }
+        shared = !suspended && !hasCallbacks() && clearEntities();
+        return shared;
+    }
+
+    /** {@return false if the commit still needs the cached entities} */
+    private static boolean clearEntities() {
         for (Object resource :
                 TransactionSynchronizationManager.getResourceMap().values()) {
             if (TransactionManagers.HAS_JPA && resource instanceof EntityManagerHolder holder) {
@@ -145,6 +175,7 @@ final class SpringTransaction implements JdbcTransaction {
 
     @Override
     public void close() {
+        shared = false;
         if (!status.isCompleted()) {
             manager.rollback(status);
         }

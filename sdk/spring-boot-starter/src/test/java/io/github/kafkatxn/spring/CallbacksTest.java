@@ -11,14 +11,20 @@ import io.github.kafkatxn.jdbc.JdbcTransform;
 import io.github.kafkatxn.spring.ProcessorStatus.State;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Spring calls a {@code @TransactionalEventListener} with the same callbacks as these tests. */
 class CallbacksTest {
@@ -64,6 +70,36 @@ class CallbacksTest {
         assertThat(shop.values(shop.payments)).isEmpty();
     }
 
+    /** Only each second order makes such a call, so it begins in the transaction of the order before it. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMethodOutsideOfTheTransactionSeesWhatEarlierRecordsHaveBooked(boolean catches) throws Exception {
+        for (int i = 0; i < 20; i++) {
+            shop.produce(shop.orders, "order");
+        }
+        TransactionTemplate outside = new TransactionTemplate(new JdbcTransactionManager(database));
+        outside.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
+        JdbcTransform<String, String> transform = JdbcTransform.of(database, (connection, order, outputs) -> {
+            try {
+                long seen = order.offset() % 2 == 0 ? order.offset() : outside.execute(status -> bookings(database));
+                outputs.send(shop.payments, order.key(), Long.toString(seen));
+            } catch (IllegalStateException e) {
+                if (!catches) {
+                    throw e;
+                }
+            }
+            book(database);
+        });
+
+        application(transform)
+                .withPropertyValues("kafka-txn.processors.payments.max-attempts=1")
+                .run(context -> shop.awaitValues(
+                        shop.payments,
+                        IntStream.range(0, 20).mapToObj(Integer::toString).toArray(String[]::new)));
+
+        assertThat(bookings(database)).isEqualTo(20);
+    }
+
     private void assertEachOrderSeesTheEarlierBookings(Runnable beforeCommit) throws Exception {
         application(beforeCommit).run(context -> {
             eventually().until(() -> shop.values(shop.payments).size() >= 5);
@@ -87,7 +123,10 @@ class CallbacksTest {
                 }
             });
         });
+        return application(transform);
+    }
 
+    private ApplicationContextRunner application(JdbcTransform<String, String> transform) {
         return shop.application(processor -> processor.on(shop.orders, transform))
                 .withConfiguration(AutoConfigurations.of(DatabaseAutoConfiguration.class))
                 .withBean(DataSource.class, () -> database);

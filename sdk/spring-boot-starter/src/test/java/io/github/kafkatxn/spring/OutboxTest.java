@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.producer.RoundRobinPartitioner;
+import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -28,6 +29,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.kafka.support.serializer.JacksonJsonSerde;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -55,6 +57,21 @@ class OutboxTest {
                     "kafka-txn.processors.payments.auto-startup=false");
     private final ApplicationContextRunner application =
             withoutName.withPropertyValues("kafka-txn.outbox.name=" + shop.name);
+
+    @Test
+    void theJsonSettingsOfListenersDoNotApply() {
+        Topic<String, String> json = Topic.of(
+                shop.orders.name(),
+                Serdes::String,
+                () -> new JacksonJsonSerde<>(String.class).noTypeInfo().ignoreTypeHeaders());
+
+        application
+                .withPropertyValues("spring.kafka.properties.spring.json.trusted.packages=*")
+                .run(context -> {
+                    send(context, json, "order");
+                    shop.awaitValues(shop.orders, "\"order\"");
+                });
+    }
 
     @Test
     void afterTheCommitASendNeedsANewTransaction() {

@@ -73,7 +73,15 @@ public final class OutageExceptions {
                 || HTTP_STATUSES.matcher(exception.getClass().getName()).matches()
                 || isSpringDataOutage(exception)
                 || (exception instanceof IOException && isHttpClientOutage(exception))
-                || (exception instanceof SQLException sql && hasState(sql, SQL_STATES));
+                || (exception instanceof SQLException sql && (hasState(sql, SQL_STATES) || isClosedByPool(sql)));
+    }
+
+    /**
+     * HikariCP closes a broken connection. The rollback then fails with this exception, and Spring throws it instead of
+     * the original one.
+     */
+    private static boolean isClosedByPool(SQLException exception) {
+        return "Connection is closed".equals(exception.getMessage());
     }
 
     /**
