@@ -17,6 +17,7 @@ import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -294,6 +295,7 @@ final class CommitLoop {
         for (FailedOutput output : batch.failedOutputs) {
             if (isBecauseOfContent(output.cause())) {
                 refused.put(output.input(), output.cause());
+                lane.topicLimits.rejectedByBroker(output.topic());
             } else if (output.cause() instanceof TimeoutException) {
                 undelivered.putIfAbsent(output.topic(), output.input());
             }
@@ -309,6 +311,9 @@ final class CommitLoop {
             deleted.forEach(failures::refused);
             return true;
         }
+        if (!refused.isEmpty() && rejectForbiddenOutputs(batch)) {
+            return true;
+        }
         // If a record batch is too large, KafkaProducer splits it and tries again. This can last until the delivery
         // timeout.
         boolean slow = isSlow(reason);
@@ -319,6 +324,28 @@ final class CommitLoop {
             refused.forEach(failures::refused);
         }
         return !refused.isEmpty();
+    }
+
+    /**
+     * Finds all transformed records with an output that its topic forbids. Otherwise each of them would abort another
+     * transaction.
+     *
+     * @return whether there are such records
+     */
+    private boolean rejectForbiddenOutputs(TransactionContents batch) {
+        List<BufferedRecord> records = new ArrayList<>(batch.records);
+        records.addAll(commits.takeUnsent());
+        // Only a broker may reject a dead letter or an output of a database, because that stops the processor.
+        records.removeIf(record -> record.deadLetter != null || record.queue.route.databaseTransform() != null);
+        boolean found = false;
+        for (BufferedRecord record : records) {
+            RuntimeException violation = lane.topicLimits.violation(record, record.outputs);
+            if (violation != null) {
+                failures.refused(record, violation);
+                found = true;
+            }
+        }
+        return found;
     }
 
     /** {@return whether the brokers may need more time than a transaction has} */
@@ -355,7 +382,10 @@ final class CommitLoop {
         while (!lane.isStopping()) {
             TxnError error = producer.init()
                     .error()
-                    .map(failure -> failure.withDetail("The transactional id is " + settings.transactionalId() + "."))
+                    .map(failure -> failure.withDetail("The transactional id is " + settings.transactionalId() + "."
+                            + (failure.cause() instanceof InvalidTxnTimeoutException
+                                    ? " If transaction.timeout.ms is not set, it is at least delivery.timeout.ms."
+                                    : "")))
                     .orElse(null);
             if (error == null) {
                 lane.clientCreated(

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -53,17 +54,14 @@ final class CommitQueue {
 
     private final long intervalNanos;
 
-    /** For records and outputs: a tenth of the heap each, but not more than {@link #MAX_BYTES}. */
-    private final long maxBytes;
+    private final long heap = Runtime.getRuntime().maxMemory();
+    private final IntSupplier lanes;
 
     /**
      * Limits the uncommitted records, and thus the memory of small outputs. A transaction takes at most half of them,
      * so that the lane can fetch meanwhile.
      */
     private final int maxRecords;
-
-    /** For records of slow partitions: a quarter of the heap. */
-    private final long maxSlowBytes;
 
     private final List<PartitionQueue> partitions = new ArrayList<>();
     private int firstPartition;
@@ -95,15 +93,18 @@ final class CommitQueue {
     /** A producer waits for the first record of its transaction. */
     private volatile boolean waitingForWork;
 
-    /** The lanes of the processor share the heap. */
-    CommitQueue(Duration commitInterval, int lanes) {
+    /** @param lanes returns how many lanes share the heap now */
+    CommitQueue(Duration commitInterval, IntSupplier lanes) {
         this.intervalNanos = commitInterval.toNanos();
-        long heap = Runtime.getRuntime().maxMemory() / lanes;
-        this.maxBytes = Math.min(MAX_BYTES, heap / 10);
-        this.maxSlowBytes = heap / 4;
+        this.lanes = lanes;
         this.maxRecords =
-                (int) Math.max(4 * RECORDS_AT_ONCE, Math.min(MAX_RECORDS, maxBytes / BufferedRecord.SMALL_OUTPUTS));
+                (int) Math.max(4 * RECORDS_AT_ONCE, Math.min(MAX_RECORDS, maxBytes() / BufferedRecord.SMALL_OUTPUTS));
         this.maxTransaction = maxRecords / 2;
+    }
+
+    /** {@return the limit for records, and for outputs: a tenth of this lane's part of the heap} */
+    private long maxBytes() {
+        return Math.min(MAX_BYTES, heap / lanes.getAsInt() / 10);
     }
 
     synchronized void add(PartitionQueue queue) {
@@ -149,6 +150,7 @@ final class CommitQueue {
         long records = 0;
         long bytes = 0;
         long slowBytes = 0;
+        long maxBytes = maxBytes();
         Set<PartitionQueue> full = new HashSet<>();
         for (PartitionQueue queue : partitions) {
             if (!queue.isSlow(now)) {
@@ -161,7 +163,7 @@ final class CommitQueue {
                 full.add(queue);
             }
         }
-        boolean enough = records > maxRecords || bytes > maxBytes || slowBytes > maxSlowBytes;
+        boolean enough = records > maxRecords || bytes > maxBytes || slowBytes > heap / lanes.getAsInt() / 4;
         return enough ? Set.copyOf(partitions) : full;
     }
 
@@ -203,13 +205,13 @@ final class CommitQueue {
             return false;
         }
         synchronized (this) {
-            return bytes > maxBytes / Math.max(1, partitions.size()) && hasManyOutputs();
+            return bytes > maxBytes() / Math.max(1, partitions.size()) && hasManyOutputs();
         }
     }
 
     /** {@return whether half of the memory for outputs is in use} */
     synchronized boolean hasManyOutputs() {
-        return partitions.stream().mapToLong(queue -> queue.outputBytes.get()).sum() > maxBytes / 2;
+        return partitions.stream().mapToLong(queue -> queue.outputBytes.get()).sum() > maxBytes() / 2;
     }
 
     /**
@@ -330,6 +332,13 @@ final class CommitQueue {
         }
         firstPartition = count == 0 ? 0 : (firstPartition + 1) % count;
         batch.records.addAll(taken);
+    }
+
+    /** Takes all transformed records that are not sent yet. The caller must abort its transaction. */
+    synchronized List<BufferedRecord> takeUnsent() {
+        List<BufferedRecord> taken = new ArrayList<>();
+        partitions.forEach(queue -> queue.takeReady(taken, Integer.MAX_VALUE));
+        return taken;
     }
 
     /**

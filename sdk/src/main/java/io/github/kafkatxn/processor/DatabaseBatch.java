@@ -119,7 +119,6 @@ final class DatabaseBatch<K, V> {
                 unreadable = attempt.unreadable();
                 throw attempt.failure();
             }
-            attempt.outputs().records().forEach(lane.topicLimits::check);
             applied.add(new StoredOutputs(
                     record.input.offset(), false, attempt.outputs().records()));
             bytes += attempt.outputs().bytes();

@@ -162,8 +162,8 @@ final class FailedRecordTracker {
         }
         List<BufferedRecord> batch = record.batch;
         if (batch != null) {
+            batchFailed(batch, refusal);
             batch.forEach(each -> {
-                each.alone = true;
                 each.continued = false;
                 each.transformed = false;
             });
@@ -178,7 +178,7 @@ final class FailedRecordTracker {
     }
 
     /** Marks the records of a failed batch, so that the lane retries them one by one. */
-    void batchFailed(List<BufferedRecord> batch, Exception thrown) {
+    void batchFailed(List<BufferedRecord> batch, Throwable thrown) {
         LOG.warn(
                 "{}: the transform for {} records from {} has failed; trying them one by one. Reason: {}",
                 lane,
@@ -319,7 +319,7 @@ final class FailedRecordTracker {
     }
 
     /** {@return the exception or the first of its causes that matches, or null} */
-    private static @Nullable Throwable find(Throwable thrown, Predicate<Throwable> predicate) {
+    static @Nullable Throwable find(Throwable thrown, Predicate<Throwable> predicate) {
         Throwable each = thrown;
         for (int depth = 0; each != null && depth < 20; depth++) {
             if (predicate.test(each)) {

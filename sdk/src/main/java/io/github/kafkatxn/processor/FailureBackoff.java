@@ -47,6 +47,15 @@ final class FailureBackoff {
     }
 
     private Duration nextBackoff(TxnError error) {
+        Throwable linkage = FailedRecordTracker.find(error.cause(), LinkageError.class::isInstance);
+        if (linkage != null) {
+            lane.stop(StopReason.of(
+                    Kind.CONFIGURATION,
+                    "A Kafka client cannot load a class or a native library: " + StopReason.withoutPeriod(linkage)
+                            + ". Check the class path. Compression also needs a writable java.io.tmpdir",
+                    error));
+            return Duration.ZERO;
+        }
         Duration pause = next();
         if (failingFor().compareTo(lane.settings.giveUpAfter) > 0) {
             lane.stop(StopReason.of(

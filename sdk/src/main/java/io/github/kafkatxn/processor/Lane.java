@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Metric;
@@ -41,6 +42,9 @@ final class Lane {
 
     /** The lane for which a thread works. */
     private static final ThreadLocal<@Nullable Lane> CURRENT = new ThreadLocal<>();
+
+    /** The number of running lanes of all processors. They share the heap. */
+    private static final AtomicInteger RUNNING = new AtomicInteger();
 
     private interface Task {
         void run() throws InterruptedException;
@@ -80,7 +84,7 @@ final class Lane {
         this.stop = processor.stop;
         this.cluster = processor.cluster;
         this.check = processor.check;
-        this.commits = new CommitQueue(settings.commitInterval, settings.lanes);
+        this.commits = new CommitQueue(settings.commitInterval, () -> Math.max(settings.lanes, RUNNING.get()));
         this.transforms = new TransformQueue(settings, commits);
         this.failures = new FailedRecordTracker(this);
         this.outputTopics = new OutputTopics(this);
@@ -93,6 +97,7 @@ final class Lane {
 
     private void run() throws InterruptedException {
         int started = 0;
+        RUNNING.incrementAndGet();
         try {
             for (int i = 0; i < PRODUCERS; i++) {
                 loops.add(new CommitLoop(this, i));
@@ -122,6 +127,7 @@ final class Lane {
             }
             finish(newInput);
         } finally {
+            RUNNING.decrementAndGet();
             close();
             for (int i = started; i < PRODUCERS + settings.parallelism; i++) {
                 running.countDown();
@@ -170,6 +176,12 @@ final class Lane {
         all.forEach(queue -> queue.leaving = true);
         while (isWorkingOn(all) && !stop.isPast(0.5)) {
             current.serve(CHECK_INTERVAL);
+        }
+        if (commits.requestCommit(all)) {
+            LOG.warn(
+                    "{}: could not commit all outputs within half of the shutdown timeout. Their records are processed"
+                            + " again after the next start",
+                    this);
         }
         for (TransformWorker worker : workers) {
             BufferedRecord record = worker.current();

@@ -310,7 +310,9 @@ final class Settings {
                 .getOrDefault(name, 1)
                 .toString()
                 .trim();
-        require(value.matches("\\d{1,10}"), name + "=" + value + " must be a number of milliseconds");
+        require(
+                value.matches("\\d{1,10}") && Long.parseLong(value) <= Integer.MAX_VALUE,
+                name + "=" + value + " must be from 0 to " + Integer.MAX_VALUE + " ms");
         return Long.parseLong(value);
     }
 

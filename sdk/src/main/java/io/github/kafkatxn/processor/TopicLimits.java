@@ -3,6 +3,7 @@ package io.github.kafkatxn.processor;
 import io.github.kafkatxn.internal.client.RecordSize;
 import io.github.kafkatxn.processor.OutputTopics.NoAnswerException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -23,8 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rejects outputs that the configuration of their topic forbids. A broker would reject them only after the database has
- * committed the changes of their input record. Thread-safe.
+ * Finds outputs that the configuration of their topic forbids, before they are sent. With a database this applies to
+ * all topics, because a broker would reject an output only after the database has committed. Otherwise it applies to
+ * topics for which a broker has rejected an output before, because each rejection aborts a transaction. Thread-safe.
  */
 final class TopicLimits {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
@@ -36,6 +38,8 @@ final class TopicLimits {
      * @param maxAhead how many milliseconds a timestamp may be in the future
      */
     private record Limits(int maxBytes, boolean needsKey, long maxAge, long maxAhead) {
+        static final Limits UNKNOWN = new Limits(Integer.MAX_VALUE, false, Long.MAX_VALUE, Long.MAX_VALUE);
+
         @Nullable
         KafkaException violation(ProducerRecord<byte[], byte[]> output) {
             if (needsKey && output.key() == null) {
@@ -50,7 +54,7 @@ final class TopicLimits {
                                 ? TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG + "=" + maxAhead
                                 : TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG + "=" + maxAge));
             }
-            int size = RecordSize.of(output);
+            int size = RecordSize.onBroker(output);
             return size <= maxBytes
                     ? null
                     : new RecordTooLargeException("an output has " + size + " bytes, but the topic " + output.topic()
@@ -60,22 +64,60 @@ final class TopicLimits {
 
     private final Lane lane;
     private final Map<String, Limits> topics = new ConcurrentHashMap<>();
+    private final Set<String> rejecting = ConcurrentHashMap.newKeySet();
 
     TopicLimits(Lane lane) {
         this.lane = lane;
     }
 
-    /** Throws the exception that a broker would return. Reads the configuration again before it rejects an output. */
-    void check(ProducerRecord<byte[], byte[]> output) {
-        Limits limits = topics.get(output.topic());
-        if (limits == null || limits.violation(output) != null) {
-            limits = describe(output.topic());
-            topics.put(output.topic(), limits);
-            KafkaException violation = limits.violation(output);
-            if (violation != null) {
-                throw violation;
+    /** A broker has rejected an output for this topic. The configuration of the topic may have changed. */
+    void rejectedByBroker(String topic) {
+        // An interceptor could make an invalid output valid, for example by adding a key.
+        if (!lane.settings.producer.properties().containsKey(ProducerConfig.INTERCEPTOR_CLASSES_CONFIG)) {
+            topics.computeIfPresent(topic, (name, limits) -> limits.equals(Limits.UNKNOWN) ? limits : null);
+            rejecting.add(topic);
+        }
+    }
+
+    /** {@return whether the outputs of this record need a check} */
+    boolean applyTo(BufferedRecord input) {
+        return !rejecting.isEmpty() || input.queue.route.databaseTransform() != null;
+    }
+
+    /**
+     * Checks the outputs of a record. May wait for a broker.
+     *
+     * @return the exception that a broker would return, or null. With a database, a {@link NoAnswerException} if no
+     *     broker has described a topic
+     */
+    @Nullable
+    RuntimeException violation(BufferedRecord input, List<ProducerRecord<byte[], byte[]>> outputs) {
+        boolean database = input.queue.route.databaseTransform() != null;
+        for (ProducerRecord<byte[], byte[]> output : outputs) {
+            try {
+                KafkaException violation = database || rejecting.contains(output.topic()) ? violation(output) : null;
+                if (violation != null) {
+                    return violation;
+                }
+            } catch (NoAnswerException e) {
+                if (database) {
+                    return e;
+                }
+                rejecting.remove(output.topic());
             }
         }
+        return null;
+    }
+
+    /** Reads the configuration again before it reports a violation, because an operator may have changed it. */
+    private @Nullable KafkaException violation(ProducerRecord<byte[], byte[]> output) {
+        Limits limits = topics.get(output.topic());
+        if (limits != null && limits.violation(output) == null) {
+            return null;
+        }
+        limits = describe(output.topic());
+        topics.put(output.topic(), limits);
+        return limits.violation(output);
     }
 
     private Limits describe(String topic) {
@@ -86,11 +128,11 @@ final class TopicLimits {
             config = Objects.requireNonNull(lane.cluster.get(answer.all()).get(resource));
         } catch (TopicAuthorizationException e) {
             LOG.warn(
-                    "{}: cannot check outputs before the database commits. If a broker rejects one, the processor stops."
-                            + " Allow DescribeConfigs for the topic {}",
+                    "{}: cannot check outputs before they are sent. Each output that a broker rejects aborts a"
+                            + " transaction, or stops a processor with a database. Allow DescribeConfigs for the topic {}",
                     lane,
                     topic);
-            return new Limits(Integer.MAX_VALUE, false, Long.MAX_VALUE, Long.MAX_VALUE);
+            return Limits.UNKNOWN;
         } catch (KafkaException e) {
             throw new NoAnswerException(topic, e);
         }

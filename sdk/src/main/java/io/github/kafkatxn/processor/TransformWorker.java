@@ -78,8 +78,14 @@ final class TransformWorker {
             for (List<BufferedRecord> records = transforms.take(); !records.isEmpty(); records = transforms.take()) {
                 transformAll(records);
             }
+        } catch (Error e) {
+            BufferedRecord record = current;
+            if (record == null) {
+                throw e;
+            }
+            String what = record.queue.route.batchTransform() == null ? "" : "the batch that ends at ";
+            lane.stop(StopReason.unexpected("the transform for " + what + record, e));
         } finally {
-            // An Error may have ended the transform.
             current = null;
         }
     }
@@ -198,6 +204,9 @@ final class TransformWorker {
             // The executor may have interrupted the transform, which has then returned without some of its outputs.
             thrown = new InterruptedException("the transform has returned with the interrupt flag set");
         }
+        if (thrown == null && end != State.NOT_NEEDED && lane.topicLimits.applyTo(last)) {
+            thrown = awaitBroker(() -> lane.topicLimits.violation(last, outputs.records()));
+        }
         return new Attempt(outputs, thrown, unreadable, end != State.NOT_NEEDED);
     }
 
@@ -303,12 +312,8 @@ final class TransformWorker {
         }
     }
 
-    /**
-     * Chooses the partition of an output, which may wait for a broker. This time does not count for
-     * {@code transformTimeout}.
-     */
-    @Nullable
-    Integer awaitPartition(Supplier<@Nullable Integer> call) {
+    /** Makes a call that may wait for a broker. This time does not count for {@code transformTimeout}. */
+    <T> @Nullable T awaitBroker(Supplier<@Nullable T> call) {
         long start = System.nanoTime() - waitedForBroker;
         waitsForBroker = true;
         try {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -19,7 +20,8 @@ class CommitQueueTest {
     private static final TopicTransform<String, String> ROUTE =
             new TopicTransform<>(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {}, null, null);
 
-    private final CommitQueue commits = new CommitQueue(Duration.ofMillis(10), 1);
+    private final AtomicInteger lanes = new AtomicInteger(1);
+    private final CommitQueue commits = new CommitQueue(Duration.ofMillis(10), lanes::get);
 
     private final PartitionQueue empty = add(0);
 
@@ -44,6 +46,16 @@ class CommitQueueTest {
         PartitionQueue last =
                 addRecordToEachPartition((int) (Runtime.getRuntime().maxMemory() / PARTITIONS / 3));
         awaitSlow(last);
+
+        assertThat(commits.fullPartitions(Duration.ZERO)).contains(empty, last);
+    }
+
+    @Test
+    void aLaneUsesLessMemoryAfterOtherProcessorsHaveStarted() throws InterruptedException {
+        PartitionQueue last = addRecordToEachPartition(100_000);
+        assertThat(commits.fullPartitions(Duration.ZERO)).doesNotContain(empty);
+
+        lanes.set(1_000);
 
         assertThat(commits.fullPartitions(Duration.ZERO)).contains(empty, last);
     }

@@ -16,8 +16,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerInterceptor;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A failed transform aborts no transaction and does not delay records with other keys. */
 abstract class FailingRecordsContract extends ProcessorContract {
@@ -101,18 +105,25 @@ abstract class FailingRecordsContract extends ProcessorContract {
         assertThat(processor.stopReason()).isEmpty();
     }
 
-    /** Only one output of the batch has no key, but the broker rejects the whole batch. */
-    @Test
-    void onlyTheInputRecordOfTheInvalidOutputBecomesADeadLetter() {
+    /**
+     * Only some outputs of the batch have no key, but the broker rejects the whole batch. With an interceptor, the
+     * processor leaves all checks to the broker.
+     */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void onlyTheInputRecordOfTheInvalidOutputBecomesADeadLetter(boolean intercepted) {
         Topics topics = topics(1);
         probe().configure(ConfigResource.Type.TOPIC, topics.out(), Map.of("cleanup.policy", "compact"));
         feedUniqueKeys(topics, 0, 200);
 
-        start(withDefaults(topics)
-                .on(
-                        topics.input(),
-                        (record, outputs) -> outputs.send(
-                                topics.output(), isBad(record.value()) ? null : record.key(), record.value())));
+        var builder = withDefaults(topics);
+        if (intercepted) {
+            builder.producerProperty("interceptor.classes", Unchanged.class.getName());
+        }
+        start(builder.on(
+                topics.input(),
+                (record, outputs) ->
+                        outputs.send(topics.output(), isBad(record.value()) ? null : record.key(), record.value())));
         awaitLagZero(topics);
 
         assertThat(probe().committedValues(topics.deadLetters()))
@@ -122,6 +133,42 @@ abstract class FailingRecordsContract extends ProcessorContract {
         assertThat(probe().committedValues(topics.out()))
                 .containsExactlyElementsOf(
                         topics.fed().stream().filter(value -> !isBad(value)).toList());
+    }
+
+    /** Returns each record as it is. */
+    public static final class Unchanged implements ProducerInterceptor<byte[], byte[]> {
+        @Override
+        public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
+            return record;
+        }
+
+        @Override
+        public void configure(Map<String, ?> configs) {}
+
+        @Override
+        public void close() {}
+    }
+
+    @Test
+    void outputsThatTheTopicForbidsDoNotAbortATransactionEach() {
+        Topics topics = topics(1);
+        probe().configure(ConfigResource.Type.TOPIC, topics.out(), Map.of("max.message.bytes", "1000"));
+        feedUniqueKeys(topics, 0, 200);
+        ProcessorEvents events = new ProcessorEvents();
+
+        // With 930 bytes, a record batch has exactly 1,000 bytes.
+        start(withLongTimeouts(withDefaults(topics))
+                .transactionListener(events)
+                .producerProperty("batch.size", 0)
+                .on(
+                        topics.input(),
+                        (record, outputs) ->
+                                outputs.send(topics.output(), null, "x".repeat(isBad(record.value()) ? 931 : 930))));
+        awaitLagZero(topics);
+
+        assertThat(probe().committedValues(topics.deadLetters())).hasSize(20).allMatch(FailingRecordsContract::isBad);
+        assertThat(probe().committedValues(topics.out())).hasSize(180);
+        assertThat(events.ends()).filteredOn(end -> end != Outcome.COMMITTED).hasSizeBetween(1, 19);
     }
 
     @Test

@@ -9,13 +9,17 @@ import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.Topic;
+import java.nio.ByteBuffer;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import org.apache.kafka.clients.consumer.RangeAssignor;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.metrics.KafkaMetric;
 import org.apache.kafka.common.metrics.MetricsReporter;
 import org.apache.kafka.common.serialization.Serdes;
@@ -66,6 +70,42 @@ class LaneErrorsTest extends ProcessorContract {
         eventually("the end of the clients")
                 .untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())
                         .noneMatch(thread -> thread.getName().contains("producer-" + topics.group())));
+    }
+
+    @Test
+    void theReasonNamesTheRecordWhoseTransformHasThrownAnError() {
+        Topics topics = topics(1);
+        feedUniqueKeys(topics, 0, 10);
+
+        StopReason reason = awaitStop(start(withDefaults(topics).on(topics.input(), (record, outputs) -> {
+            if (record.offset() == 7) {
+                throw new StackOverflowError();
+            }
+        })));
+
+        assertThat(reason.message()).contains(topics.in() + "-0 offset 7", "StackOverflowError");
+    }
+
+    /** A consumer throws the same exception if the library for a compressed record batch cannot be loaded. */
+    @Test
+    void aLinkageErrorInsideAConsumerStopsTheProcessor() {
+        Topics topics = topics(1);
+        feedUniqueKeys(topics, 0, 1);
+
+        StopReason reason = awaitStop(start(copy(topics)
+                .consumerProperty("group.protocol", "classic")
+                .consumerProperty("partition.assignment.strategy", AssignorWithoutLibrary.class.getName())));
+
+        assertThat(reason.kind()).isEqualTo(Kind.CONFIGURATION);
+        assertThat(reason.message()).contains("no libzstd", "java.io.tmpdir");
+    }
+
+    /** Fails inside of poll. */
+    public static final class AssignorWithoutLibrary extends RangeAssignor {
+        @Override
+        public ByteBuffer subscriptionUserData(Set<String> topics) {
+            throw new KafkaException(new UnsatisfiedLinkError("no libzstd"));
+        }
     }
 
     /** A pool with CallerRunsPolicy does this too, if it is busy. The thread of the lane would never poll. */

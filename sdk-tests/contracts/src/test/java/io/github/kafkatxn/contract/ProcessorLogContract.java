@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract;
 
+import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
@@ -82,6 +83,22 @@ abstract class ProcessorLogContract extends ProcessorContract {
             assertCopied(topics);
 
             assertThat(log.lines("too many parameters")).first().asString().contains(" WARN ", topics.in() + "-0");
+        }
+    }
+
+    @Test
+    void aDeletedInputTopicIsLogged() {
+        Topics topics = topics(1);
+        feedUniqueKeys(topics, 0, 10);
+        try (CapturedLog log = new CapturedLog()) {
+            start(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
+            assertCopied(topics);
+
+            probe().deleteTopic(topics.in());
+
+            eventually("the warning")
+                    .until(() -> !log.lines("the input topic " + topics.in() + " no longer exists")
+                            .isEmpty());
         }
     }
 

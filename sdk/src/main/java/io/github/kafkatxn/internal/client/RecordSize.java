@@ -5,16 +5,31 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** The size of a record as the producer calculates it to compare it with {@code max.request.size}. */
+/** Calculates the size of an uncompressed record batch with only one record. */
 public final class RecordSize {
-    /** Header of a record batch, and the longest attributes, timestamp and offset of a record. */
-    private static final int OVERHEAD = 61 + 21;
+    private static final int BATCH_HEADER = 61;
+
+    /** The longest length, attributes, timestamp and offset of a record. */
+    private static final int LONGEST_RECORD_HEADER = 21;
+
+    /** Attributes, timestamp and offset of the first record of a batch. */
+    private static final int FIRST_RECORD_HEADER = 3;
 
     private RecordSize() {}
 
-    /** {@return the size in bytes of a record batch with only this record} */
+    /** {@return the upper limit, in bytes, that the producer compares with {@code max.request.size}} */
     public static int of(ProducerRecord<byte[], byte[]> record) {
-        int size = OVERHEAD + field(record.key()) + field(record.value());
+        return BATCH_HEADER + LONGEST_RECORD_HEADER + content(record);
+    }
+
+    /** {@return the exact size, in bytes, that a broker compares with {@code max.message.bytes}} */
+    public static int onBroker(ProducerRecord<byte[], byte[]> record) {
+        int size = FIRST_RECORD_HEADER + content(record);
+        return BATCH_HEADER + varint(size) + size;
+    }
+
+    private static int content(ProducerRecord<byte[], byte[]> record) {
+        int size = field(record.key()) + field(record.value());
         Header[] all = record.headers().toArray();
         for (Header header : all) {
             size += of(header);

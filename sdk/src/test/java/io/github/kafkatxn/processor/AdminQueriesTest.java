@@ -1,0 +1,30 @@
+package io.github.kafkatxn.processor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.api.Test;
+
+class AdminQueriesTest {
+    private static final TopicPartition PARTITION = new TopicPartition("in", 0);
+
+    /** With {@code auto.offset.reset=by_duration}, the thread of the admin client sends a second request. */
+    @Test
+    void closeReturnsWhileACallbackUsesTheClient() {
+        Settings settings = Settings.of(ExactlyOnceProcessor.builder("localhost:1", "group")
+                .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {}));
+        AdminQueries queries = new AdminQueries(settings, new StopSignal(Duration.ofSeconds(1)));
+        CompletableFuture<?> callback = Objects.requireNonNull(
+                        queries.offsets(Set.of(PARTITION), OffsetSpec.latest()).get(PARTITION))
+                .handle((offset, failure) -> queries.client());
+
+        assertThat(CompletableFuture.runAsync(queries::close)).succeedsWithin(Duration.ofSeconds(30));
+        assertThat(callback).isDone();
+    }
+}
