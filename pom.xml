@@ -343,7 +343,6 @@
               <version>2.103.0</version>
               <formatJavadoc>true</formatJavadoc>
             </palantirJavaFormat>
-            <removeUnusedImports />
           </java>
         </configuration>
         <executions>
