@@ -335,7 +335,8 @@ final class CommitLoop {
     private boolean rejectForbiddenOutputs(TransactionContents batch) {
         List<BufferedRecord> records = new ArrayList<>(batch.records);
         records.addAll(commits.takeUnsent());
-        // Only a broker may reject a dead letter or an output of a database, because that stops the processor.
+        // Skip dead letters and outputs that a database has stored. Their rejection stops the processor, so the broker
+        // must decide.
         records.removeIf(record -> record.deadLetter != null || record.queue.route.databaseTransform() != null);
         boolean found = false;
         for (BufferedRecord record : records) {
@@ -384,7 +385,8 @@ final class CommitLoop {
                     .error()
                     .map(failure -> failure.withDetail("The transactional id is " + settings.transactionalId() + "."
                             + (failure.cause() instanceof InvalidTxnTimeoutException
-                                    ? " If transaction.timeout.ms is not set, it is at least delivery.timeout.ms."
+                                    ? " If you have not set transaction.timeout.ms, lower delivery.timeout.ms"
+                                            + " or request.timeout.ms, because the processor derives it from them."
                                     : "")))
                     .orElse(null);
             if (error == null) {

@@ -102,7 +102,7 @@ final class CommitQueue {
         this.maxTransaction = maxRecords / 2;
     }
 
-    /** {@return the limit for records, and for outputs: a tenth of this lane's part of the heap} */
+    /** {@return how many bytes the input records may use} The outputs may use as many. */
     private long maxBytes() {
         return Math.min(MAX_BYTES, heap / lanes.getAsInt() / 10);
     }

@@ -179,7 +179,7 @@ final class Lane {
         }
         if (commits.requestCommit(all)) {
             LOG.warn(
-                    "{}: could not commit all outputs within half of the shutdown timeout. Their records are processed"
+                    "{}: could not commit all outputs within half of the shutdown timeout. Input records that stay uncommitted are processed"
                             + " again after the next start",
                     this);
         }

@@ -288,8 +288,8 @@ public final class ProcessorBuilder<P extends Processor> {
 
     /**
      * How long a stop may take, default 30 s. The processor finishes running transforms and commits their outputs. It
-     * interrupts transforms that still run after half of the time. The consumers do not poll meanwhile, so the group
-     * removes them after {@code max.poll.interval.ms}.
+     * interrupts transforms that still run after half of the time. The consumers do not poll during a stop. If it takes
+     * longer than {@code max.poll.interval.ms}, the group removes them.
      *
      * @param timeout at least 1 ms
      * @return this

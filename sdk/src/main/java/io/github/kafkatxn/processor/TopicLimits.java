@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds outputs that the configuration of their topic forbids, before they are sent. With a database this applies to
- * all topics, because a broker would reject an output only after the database has committed. Otherwise it applies to
- * topics for which a broker has rejected an output before, because each rejection aborts a transaction. Thread-safe.
+ * Finds outputs that the configuration of their topic forbids, before they are sent. It checks all outputs of a
+ * database transform, because a broker would reject them only after the database has committed. For other transforms,
+ * it checks a topic after a broker has rejected an output for it. This avoids further aborts. Thread-safe.
  */
 final class TopicLimits {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
@@ -64,7 +64,7 @@ final class TopicLimits {
 
     private final Lane lane;
     private final Map<String, Limits> topics = new ConcurrentHashMap<>();
-    private final Set<String> rejecting = ConcurrentHashMap.newKeySet();
+    private final Set<String> topicsWithRejections = ConcurrentHashMap.newKeySet();
 
     TopicLimits(Lane lane) {
         this.lane = lane;
@@ -75,13 +75,13 @@ final class TopicLimits {
         // An interceptor could make an invalid output valid, for example by adding a key.
         if (!lane.settings.producer.properties().containsKey(ProducerConfig.INTERCEPTOR_CLASSES_CONFIG)) {
             topics.computeIfPresent(topic, (name, limits) -> limits.equals(Limits.UNKNOWN) ? limits : null);
-            rejecting.add(topic);
+            topicsWithRejections.add(topic);
         }
     }
 
     /** {@return whether the outputs of this record need a check} */
-    boolean applyTo(BufferedRecord input) {
-        return !rejecting.isEmpty() || input.queue.route.databaseTransform() != null;
+    boolean needsCheck(BufferedRecord input) {
+        return !topicsWithRejections.isEmpty() || input.queue.route.databaseTransform() != null;
     }
 
     /**
@@ -95,7 +95,8 @@ final class TopicLimits {
         boolean database = input.queue.route.databaseTransform() != null;
         for (ProducerRecord<byte[], byte[]> output : outputs) {
             try {
-                KafkaException violation = database || rejecting.contains(output.topic()) ? violation(output) : null;
+                KafkaException violation =
+                        database || topicsWithRejections.contains(output.topic()) ? violation(output) : null;
                 if (violation != null) {
                     return violation;
                 }
@@ -103,7 +104,7 @@ final class TopicLimits {
                 if (database) {
                     return e;
                 }
-                rejecting.remove(output.topic());
+                topicsWithRejections.remove(output.topic());
             }
         }
         return null;

@@ -204,7 +204,7 @@ final class TransformWorker {
             // The executor may have interrupted the transform, which has then returned without some of its outputs.
             thrown = new InterruptedException("the transform has returned with the interrupt flag set");
         }
-        if (thrown == null && end != State.NOT_NEEDED && lane.topicLimits.applyTo(last)) {
+        if (thrown == null && end != State.NOT_NEEDED && lane.topicLimits.needsCheck(last)) {
             thrown = awaitBroker(() -> lane.topicLimits.violation(last, outputs.records()));
         }
         return new Attempt(outputs, thrown, unreadable, end != State.NOT_NEEDED);

@@ -133,7 +133,7 @@ final class BatchQueue {
         boolean canTakeFailed = !failed.isEmpty() && busyWithFailed.size() < maxBusyWithFailed;
         if (canTakeFailed && (preferFailed || waiting.isEmpty())) {
             busyWithFailed.add(Thread.currentThread());
-            // A new batch may be for an available partition of the topic.
+            // Prefer a batch that no producer has tried yet, because its partition may be available.
             PendingBatch next =
                     failed.stream().filter(PendingBatch::isNew).findFirst().orElse(failed.getFirst());
             failed.remove(next);

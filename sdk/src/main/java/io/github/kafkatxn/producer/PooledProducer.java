@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
 /**
  * One producer of a {@link TransactionPool}, with the thread that owns its transactions. It commits one batch after
  * another. If the producer fails, this thread replaces it with a new one that has the same transactional id, which ends
- * the transaction of the old one. If an unavailable partition delays that end, the thread continues with a new id.
+ * the transaction of the old one. If the coordinator cannot write a marker of that transaction, the thread continues
+ * with a new transactional id.
  */
 final class PooledProducer extends Thread {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionPool.class);
@@ -89,8 +90,8 @@ final class PooledProducer extends Thread {
     }
 
     /**
-     * The old id cannot begin a transaction before each partition of its last one has a marker. That transaction is
-     * already decided, so the coordinator completes it without a producer.
+     * Switches to a new transactional id. The old id is blocked until the coordinator has written all markers of its
+     * last transaction. That transaction is already decided, so the coordinator completes it without a producer.
      */
     private void replaceId(TxnError error) {
         String id = firstId + "." + ++replacedIds;

@@ -25,7 +25,7 @@ final class SpringTransaction implements JdbcTransaction {
     private final Connection connection;
     private boolean committed;
 
-    /** The transaction contains the changes of an earlier record, and the next record may be running. */
+    /** An earlier record has finished in this transaction, so any further record shares the transaction with it. */
     private boolean shared;
 
     /** The current record has called a method that runs outside of this transaction. */

@@ -70,7 +70,9 @@ class CallbacksTest {
         assertThat(shop.values(shop.payments)).isEmpty();
     }
 
-    /** Only each second order makes such a call, so it begins in the transaction of the order before it. */
+    /**
+     * Every second order calls a NOT_SUPPORTED method. That order first runs in the transaction of the previous order.
+     */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aMethodOutsideOfTheTransactionSeesWhatEarlierRecordsHaveBooked(boolean catches) throws Exception {

@@ -17,7 +17,7 @@ public final class RecordSize {
 
     private RecordSize() {}
 
-    /** {@return the upper limit, in bytes, that the producer compares with {@code max.request.size}} */
+    /** {@return the estimated size, in bytes, that the producer compares with {@code max.request.size}} */
     public static int of(ProducerRecord<byte[], byte[]> record) {
         return BATCH_HEADER + LONGEST_RECORD_HEADER + content(record);
     }

@@ -27,8 +27,8 @@ public interface FaultPlan {
     /**
      * Plans a fault inside the transaction coordinator, between the steps of a commit or abort.
      *
-     * @param transactionalId the transactional id, or its part before a slash: the id in the settings of a pool, or the
-     *     group id of a processor
+     * @param transactionalId also matches ids that begin with this text and a slash. For a pool, pass the id from its
+     *     settings; for a processor, pass its group id
      * @return the fault without an effect; call one of its methods that return a {@link FaultRule}
      */
     TransactionFault onTransaction(String transactionalId);

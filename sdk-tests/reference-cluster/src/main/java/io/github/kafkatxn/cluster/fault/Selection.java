@@ -40,8 +40,8 @@ public interface Selection<S extends Selection<S>> {
     /**
      * Selects requests that contain a transactional id.
      *
-     * @param transactionalId the transactional id, or its part before a slash: the id in the settings of a pool, or the
-     *     group id of a processor
+     * @param transactionalId also matches ids that begin with this text and a slash. For a pool, pass the id from its
+     *     settings; for a processor, pass its group id
      * @return this
      */
     S transactionalId(String transactionalId);
