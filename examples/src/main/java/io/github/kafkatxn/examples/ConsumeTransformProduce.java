@@ -23,6 +23,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -122,7 +123,7 @@ public final class ConsumeTransformProduce {
         }
     }
 
-    /** Returns false while the consumer does not know that its group has removed it. It then joins the group again. */
+    /** Returns false while the coordinator is unavailable, or the consumer has not joined the group again. */
     private boolean seekToCommittedOffsets() {
         try {
             consumer.committed(consumer.assignment()).forEach((partition, offset) -> {
@@ -133,7 +134,7 @@ public final class ConsumeTransformProduce {
                 }
             });
             return true;
-        } catch (UnknownMemberIdException e) {
+        } catch (UnknownMemberIdException | TimeoutException e) {
             return false;
         }
     }

@@ -20,11 +20,12 @@ import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** {@link ConsumeTransformProduce} with transforms that take a long time. */
+/** {@link ConsumeTransformProduce} with slow transforms and an unavailable coordinator. */
 @WithKafka(properties = "group.consumer.session.timeout.ms=8000")
 @Timeout(120)
 class ConsumeTransformProduceTest {
@@ -82,6 +83,30 @@ class ConsumeTransformProduceTest {
         assertPaidOnce(kafka);
     }
 
+    @Test
+    void theLoopWaitsForACoordinatorThatIsUnavailableDuringItsRecovery(ReferenceCluster kafka)
+            throws InterruptedException {
+        kafka.faults().on(ApiKey.TXN_OFFSET_COMMIT).once().answerWith(Errors.ILLEGAL_GENERATION);
+        CountDownLatch transforming = new CountDownLatch(1);
+        CountDownLatch unavailable = new CountDownLatch(1);
+        Thread loop = start(kafka, "waiting", order -> {
+            transforming.countDown();
+            await(unavailable);
+        });
+        await(transforming);
+        FaultRule loading =
+                kafka.faults().on(ApiKey.OFFSET_FETCH).everyTime().answerWith(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+        unavailable.countDown();
+        loading.awaitHit();
+        sleep(4_000); // The outage lasts longer than default.api.timeout.ms.
+        loading.remove();
+
+        kafka.awaitLagZero(GROUP);
+
+        stop(loop);
+        assertPaidOnce(kafka);
+    }
+
     /** Waits for a heartbeat of the first instance with at least this member epoch. A member joins with epoch 0. */
     private static void awaitHeartbeat(ReferenceCluster kafka, int epoch) {
         kafka.requests()
@@ -102,6 +127,8 @@ class ConsumeTransformProduceTest {
                         GROUP,
                         "group.protocol",
                         "consumer",
+                        "default.api.timeout.ms",
+                        3_000,
                         "client.id",
                         name),
                 "orders",

@@ -86,7 +86,7 @@ import org.apache.kafka.common.TopicPartition;
  * <tr><td>{@code kafka.txn.offsets}</td><td>counter</td><td>{@code path}</td>
  * <td>calls that added input offsets to a transaction; see {@link TransactionListener.OffsetsPath}</td></tr>
  * <tr><td>{@code kafka.txn.share.acknowledgements}</td><td>counter</td><td></td>
- * <td>records of share groups that were acknowledged in a transaction (KIP-1289)</td></tr>
+ * <td>records of share groups that were acknowledged in a transaction, even an aborted one (KIP-1289)</td></tr>
  * <tr><td>{@code kafka.txn.in.doubt}</td><td>counter</td><td></td>
  * <td>transactions whose first commit was not answered in time</td></tr>
  * <tr><td>{@code kafka.txn.in.doubt.settled}</td><td>counter</td><td>{@code settlement}</td>

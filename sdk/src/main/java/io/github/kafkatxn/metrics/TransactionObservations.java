@@ -28,8 +28,8 @@ import java.util.concurrent.ConcurrentHashMap;
  *   <li>Low-cardinality key values: {@code outcome}, {@code category} and {@code action}, with the same values as the
  *       tags of {@link TransactionMetrics}.
  *   <li>High-cardinality key values: {@code transactional.id} and {@code records}.
- *   <li>Events: {@code kafka.txn.retry} for every repeated call, {@code kafka.txn.in.doubt} for every commit that no
- *       broker has answered in time.
+ *   <li>Events: {@code retry} for every repeated call, {@code commit.in.doubt} for every commit that no broker has
+ *       answered in time.
  *   <li>The error is the exception because of which the transaction was not committed.
  * </ul>
  *
@@ -101,12 +101,12 @@ public final class TransactionObservations implements TransactionListener {
 
     @Override
     public void onInDoubt(String transactionalId, TxnError error) {
-        observation(transactionalId).event(Event.of("kafka.txn.in.doubt", "commit in doubt"));
+        observation(transactionalId).event(Event.of("commit.in.doubt", "commit in doubt"));
     }
 
     @Override
     public void onRetry(String transactionalId, Operation operation, Throwable cause) {
-        observation(transactionalId).event(Event.of("kafka.txn.retry", "retry " + operation));
+        observation(transactionalId).event(Event.of("retry", "retry " + operation));
     }
 
     int openTransactions() {

@@ -80,7 +80,7 @@ public final class ProducerSettings {
     /**
      * {@return the settings of one producer of a pool} After a restart, a pool uses new transactional ids. So only the
      * transaction timeout ends the transactions of a crashed instance. It is 10 s, unless the application has set this
-     * timeout or one that depends on it.
+     * timeout, or other timeouts that need more time.
      */
     ProducerSettings forPool(String instance, int number) {
         Builder own = toBuilder().transactionalId(instance + "/" + number);
@@ -97,11 +97,15 @@ public final class ProducerSettings {
             // A batch for a missing topic must not keep a producer busy for long.
             own.property(ProducerConfig.MAX_BLOCK_MS_CONFIG, Math.min(2_000, callTimeout.toMillis()));
         }
-        boolean timeoutsGiven = given.containsKey(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG)
-                || given.containsKey(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG)
-                || given.containsKey(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
-                || given.containsKey(ProducerConfig.LINGER_MS_CONFIG);
-        return (timeoutsGiven ? own : own.transactionTimeout(Duration.ofSeconds(10))).build();
+        ProducerSettings unchanged = own.build();
+        try {
+            return given.containsKey(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG)
+                    ? unchanged
+                    : own.transactionTimeout(Duration.ofSeconds(10)).build();
+        } catch (IllegalArgumentException e) {
+            // The other timeouts of the application do not fit into 10 s.
+            return unchanged;
+        }
     }
 
     /** {@return the transactional id} */

@@ -24,10 +24,13 @@ import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Callback;
+import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,8 +44,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p><strong>After any failure the transaction can only be aborted</strong>, whether the serializer, the partitioner, a
  * broker, a callback or the offsets caused it. {@link #commit()} then returns the first failure instead of committing
- * only a part of the records. If an interceptor throws, Kafka only logs the exception and still sends the record. If an
- * interceptor returns null, the transaction fails.
+ * only a part of the records. The only exception is a cluster that does not support
+ * {@link #sendShareAcknowledgementsToTransaction}. If an interceptor throws, Kafka only logs the exception and still
+ * sends the record. If an interceptor returns null, the transaction fails.
  *
  * @param <K> key type
  * @param <V> value type
@@ -118,7 +122,8 @@ public final class Transaction<K, V> {
             Future<RecordMetadata> rejected = rejected(
                     record,
                     guarded,
-                    fail(core.failure(Operation.SEND, SpecificExceptions.ofSerializer(e), Condition.USABLE)));
+                    fail(core.failure(
+                            Operation.SEND, SpecificExceptions.ofSerializer(ofPartitioner(e)), Condition.USABLE)));
             if (e instanceof Error fatal) {
                 throw fatal;
             }
@@ -211,7 +216,8 @@ public final class Transaction<K, V> {
      *     error names the partitions that have rejected acknowledgements. {@code InvalidRecordStateException} means
      *     that the acquisition lock of a record has ended, so another member may have the record. If the cluster does
      *     not support this call (KIP-1289, a draft, and {@code transaction.version} 2), the result is
-     *     {@link TxnResult.InvalidConfiguration}, and the transaction stays usable
+     *     {@link TxnResult.InvalidConfiguration}, and the transaction stays usable. <strong>If you then commit,
+     *     acknowledge the records with the consumer</strong>, or the group delivers them again
      */
     public TxnResult<ShareAcknowledgements> sendShareAcknowledgementsToTransaction(
             ShareAcknowledgements acknowledgements, ShareGroupMetadata member) {
@@ -343,6 +349,15 @@ public final class Transaction<K, V> {
         return flushed || failure.get() != null ? failure.get() : notDelivered(late, endOfTurn);
     }
 
+    /** Without the wrapper, the action would be to replay the record, and the partitioner would fail again. */
+    private Throwable ofPartitioner(Throwable thrown) {
+        boolean fromApplication = thrown instanceof Exception
+                && !(thrown instanceof KafkaException || thrown instanceof IllegalStateException);
+        return fromApplication && core.settings.properties().containsKey(ProducerConfig.PARTITIONER_CLASS_CONFIG)
+                ? new SerializationException("the partitioner cannot choose a partition for a record", thrown)
+                : thrown;
+    }
+
     /** KafkaProducer closes the headers of a record, but the application may send it again after an abort. */
     private static <K, V> ProducerRecord<K, V> copy(ProducerRecord<K, V> record) {
         return new ProducerRecord<>(
@@ -386,7 +401,24 @@ public final class Transaction<K, V> {
             return refused;
         }
         TxnError earlierFailure = failure.get();
-        return earlierFailure != null ? earlierFailure : UsageErrors.wrongState(Operation.SEND, core.state());
+        if (earlierFailure == null) {
+            return UsageErrors.wrongState(Operation.SEND, core.state());
+        }
+        return earlierFailure.recordLevel() ? afterInvalidRecord(earlierFailure) : earlierFailure;
+    }
+
+    /** The error of the invalid record would tell the application to skip this record too. */
+    private static TxnError afterInvalidRecord(TxnError invalid) {
+        return new TxnError(
+                Operation.SEND,
+                invalid.category(),
+                invalid.action(),
+                new KafkaException("an earlier record of the transaction is invalid", invalid.cause()),
+                Map.of(),
+                false,
+                false,
+                "Record not sent: an earlier record of the transaction is invalid. Next: follow the error that commit"
+                        + " returns, and send this record again in the next transaction.");
     }
 
     private @Nullable TxnError refusal(Operation operation) {

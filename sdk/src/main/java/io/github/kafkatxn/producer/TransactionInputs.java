@@ -27,9 +27,13 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Adds input offsets and share acknowledgements to one transaction. Runs on the owner thread. */
 final class TransactionInputs<K, V> {
+    private static final Logger LOG = LoggerFactory.getLogger(TransactionalProducer.class);
+
     private final ProducerCore<K, V> core;
     private final Transaction<K, V> transaction;
     private final TransactionEnd<K, V> end;
@@ -111,6 +115,12 @@ final class TransactionInputs<K, V> {
                 () -> core.shareAcknowledgements.send(acknowledgements, member, deadline));
         if (exception instanceof MissingCapabilityException) {
             // No request was sent, so the transaction stays usable.
+            LOG.warn(
+                    "{}: {} share acknowledgements are not part of the transaction. If it commits, acknowledge them with"
+                            + " the consumer, or their records are processed twice. Reason: {}",
+                    transaction.transactionalId(),
+                    acknowledgements.records(),
+                    exception.getMessage());
             return TxnResult.failure(error(Operation.SEND_SHARE_ACKNOWLEDGEMENTS, exception));
         }
         if (exception != null) {

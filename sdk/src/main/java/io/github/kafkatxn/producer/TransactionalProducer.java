@@ -251,7 +251,8 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
     }
 
     /**
-     * The events of the retries within init, commit and abort.
+     * The events of the retries within init, commit and abort. The producer that {@link #recreate()} returns has
+     * another publisher; a {@link TransactionListener} receives the retries of both.
      *
      * @return the publisher, at which the application can register event consumers
      * @throws IllegalStateException before {@link #init()}

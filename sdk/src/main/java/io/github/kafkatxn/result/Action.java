@@ -10,7 +10,8 @@ public enum Action {
 
     /**
      * Abort the transaction, seek the partitions that are still assigned to their committed offsets, and continue with
-     * the same producer.
+     * the same producer. If a partition has no committed offset, seek to the first record that you have read from it. A
+     * share consumer drops the records and polls again.
      */
     ABORT_AND_REPLAY,
 
@@ -31,8 +32,8 @@ public enum Action {
     ABORT_AND_RESET_POSITIONS,
 
     /**
-     * Close this producer, create one with the <em>same</em> transactional id, initialise it, and continue at the
-     * committed offsets. The initialisation ends the open transaction of the old producer.
+     * Close this producer, create one with the <em>same</em> transactional id, initialise it, and set the positions as
+     * for {@link #ABORT_AND_REPLAY}. The initialisation ends the open transaction of the old producer.
      */
     RECREATE,
 

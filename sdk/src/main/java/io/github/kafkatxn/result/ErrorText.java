@@ -6,6 +6,7 @@ import org.apache.kafka.common.errors.ProducerFencedException;
 /** Writes the message of an error: what failed, why, and the next step. */
 final class ErrorText {
     private static final String SAME_ID = " with the same transactional.id, and continue at the committed offsets";
+    private static final String WITHOUT_OFFSET = " (without one, seek to the first record that you have read)";
 
     private ErrorText() {}
 
@@ -26,15 +27,20 @@ final class ErrorText {
         switch (action) {
             case RETRY_CALL -> retry(text, operation, cause);
             case ABORT_AND_REPLAY ->
-                text.append("abort the transaction, seek the assigned partitions to their committed offsets, and")
-                        .append(" continue with this producer.");
+                text.append("abort the transaction, ")
+                        .append(
+                                operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS
+                                        ? "drop its input records, poll again"
+                                        : "seek the assigned partitions to their committed offsets" + WITHOUT_OFFSET)
+                        .append(", and continue with this producer.");
             case ABORT_AND_RESET_POSITIONS ->
                 text.append("abort the transaction, drop the records that were read from the old topic, seek each")
                         .append(" assigned partition of the new topic to its committed offset (without one, to the")
                         .append(" beginning), and seek the partitions of other topics to their committed offsets.");
             case RECREATE -> {
                 text.append(operation == Operation.CLOSE ? "create a producer" : "close this producer, create one");
-                text.append(SAME_ID).append('.');
+                boolean continues = operation != Operation.INIT && operation != Operation.CLOSE;
+                text.append(SAME_ID).append(continues ? WITHOUT_OFFSET : "").append('.');
                 if (cause instanceof ProducerFencedException) {
                     text.append(" If this happens often, look for another running producer with the same")
                             .append(" transactional.id.");

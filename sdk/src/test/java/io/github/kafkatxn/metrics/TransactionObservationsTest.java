@@ -119,7 +119,7 @@ class TransactionObservationsTest {
         observations.onRetry("app-0", Operation.COMMIT, new IllegalStateException());
         observations.onInDoubt("app-0", FENCED);
 
-        assertThat(events).containsExactly("kafka.txn.retry: retry commit", "kafka.txn.in.doubt: commit in doubt");
+        assertThat(events).containsExactly("retry: retry commit", "commit.in.doubt: commit in doubt");
     }
 
     @Test

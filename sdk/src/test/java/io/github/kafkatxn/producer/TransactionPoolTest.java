@@ -112,6 +112,9 @@ class TransactionPoolTest {
     void abandonedTransactionsEndSoonUnlessTheApplicationSetsATimeout() {
         assertThat(SETTINGS.forPool("pool/x", 3).transactionalId()).isEqualTo("pool/x/3");
         assertThat(SETTINGS.forPool("pool/x", 3).transactionTimeout()).isEqualTo(Duration.ofSeconds(10));
+        ProducerSettings lingering =
+                SETTINGS.toBuilder().property("linger.ms", 5).build();
+        assertThat(lingering.forPool("pool/x", 3).transactionTimeout()).isEqualTo(Duration.ofSeconds(10));
         ProducerSettings own =
                 SETTINGS.toBuilder().property("delivery.timeout.ms", 20_000).build();
         assertThat(own.forPool("pool/x", 3).transactionTimeout()).isEqualTo(own.transactionTimeout());

@@ -49,9 +49,9 @@ class ErrorClassifierInTransactionTest {
     static Stream<ClassifierRow> send() {
         return Stream.of(
                 row(SEND, new TimeoutException("expired"), USABLE, ABORTABLE, ABORT_AND_REPLAY)
-                        .withMessage(
-                                "abort the transaction, seek the assigned partitions to their committed offsets, and"
-                                        + " continue with this producer."),
+                        .withMessage("abort the transaction, seek the assigned partitions to their committed offsets"
+                                + " (without one, seek to the first record that you have read), and continue"
+                                + " with this producer."),
                 row(SEND, Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(SEND, Errors.CORRUPT_MESSAGE, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(SEND, Errors.UNKNOWN_TOPIC_OR_PARTITION, USABLE, ABORTABLE, ABORT_AND_REPLAY),
@@ -70,7 +70,7 @@ class ErrorClassifierInTransactionTest {
                 row(SEND, Errors.INVALID_PRODUCER_EPOCH, ABORTED, APPLICATION_RECOVERABLE, ABORT_AND_REPLAY),
                 row(SEND, Errors.INVALID_PRODUCER_EPOCH, UNUSABLE, APPLICATION_RECOVERABLE, RECREATE)
                         .withMessage(
-                                "create one with the same transactional.id, and continue at the committed offsets."),
+                                "create one with the same transactional.id, and continue at the committed offsets (without"),
                 row(SEND, Errors.PRODUCER_FENCED, USABLE, APPLICATION_RECOVERABLE, RECREATE)
                         .withMessage("another running producer with the same transactional.id"),
                 row(SEND, Errors.INVALID_PRODUCER_ID_MAPPING, USABLE, APPLICATION_RECOVERABLE, RECREATE),
@@ -160,7 +160,8 @@ class ErrorClassifierInTransactionTest {
     static Stream<ClassifierRow> shareAcknowledgements() {
         Operation call = SEND_SHARE_ACKNOWLEDGEMENTS;
         return Stream.of(
-                row(call, Errors.INVALID_RECORD_STATE, USABLE, ABORTABLE, ABORT_AND_REPLAY),
+                row(call, Errors.INVALID_RECORD_STATE, USABLE, ABORTABLE, ABORT_AND_REPLAY)
+                        .withMessage("abort the transaction, drop its input records, poll again"),
                 row(call, Errors.STALE_MEMBER_EPOCH, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(call, Errors.UNKNOWN_MEMBER_ID, USABLE, APPLICATION_RECOVERABLE, ABORT_AND_REPLAY),
                 row(call, Errors.INVALID_PRODUCER_EPOCH, USABLE, APPLICATION_RECOVERABLE, RECREATE),

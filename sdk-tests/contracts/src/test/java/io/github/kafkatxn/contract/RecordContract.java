@@ -157,13 +157,14 @@ abstract class RecordContract extends ProducerContract {
 
     /** The partitioner throws, or returns a negative number. */
     @ParameterizedTest
-    @ValueSource(strings = {"throw", "-1"})
+    @ValueSource(strings = {"throw", "-1", "short"})
     void aPartitionerWithoutAValidResultFailsTheTransaction(String bad) {
         TransactionalProducer<String, String> producer =
                 ready(settings().property(ProducerConfig.PARTITIONER_CLASS_CONFIG, FailingPartitioner.class));
 
-        assertFailsTheTransaction(producer, topic("out"), bad);
+        TxnError error = assertFailsTheTransaction(producer, topic("out"), bad);
 
+        assertThat(error.action()).isEqualTo(Action.STOP);
         assertCanCommit(producer);
     }
 
@@ -237,8 +238,9 @@ abstract class RecordContract extends ProducerContract {
         assertThat(failure(transaction.send(new ProducerRecord<>(out, bad)))).isPresent();
         TxnError error = error(transaction.commit());
         assertThat(transaction.failure()).contains(error);
-        assertThat(rejection(transaction.send(new ProducerRecord<>(out, "more"))))
-                .isEqualTo(error);
+        TxnError next = rejection(transaction.send(new ProducerRecord<>(out, "more")));
+        assertThat(next.recordLevel()).as("the next record is not at fault").isFalse();
+        assertThat(next.action()).isEqualTo(error.action());
         assertThat(transaction.abort().isSuccess()).isTrue();
 
         assertThat(probe().committedValues(out)).isEmpty();
@@ -268,6 +270,7 @@ abstract class RecordContract extends ProducerContract {
                 String topic, Object key, byte[] keyBytes, Object value, byte[] valueBytes, Cluster cluster) {
             return switch (String.valueOf(value)) {
                 case "throw" -> throw new IllegalStateException("cannot place " + value);
+                case "short" -> throw new StringIndexOutOfBoundsException(8);
                 case "-1" -> -1;
                 case "7" -> 7;
                 default -> 0;
