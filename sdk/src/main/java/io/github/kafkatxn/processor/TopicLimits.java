@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.producer.ProducerConfig;
@@ -30,15 +31,17 @@ import org.slf4j.LoggerFactory;
  */
 final class TopicLimits {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
+    private static final long RECENT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
      * The rules of one topic.
      *
      * @param maxAge how many milliseconds a timestamp may be in the past
      * @param maxAhead how many milliseconds a timestamp may be in the future
+     * @param readAt when a broker has returned them, in {@link System#nanoTime()}
      */
-    private record Limits(int maxBytes, boolean needsKey, long maxAge, long maxAhead) {
-        static final Limits UNKNOWN = new Limits(Integer.MAX_VALUE, false, Long.MAX_VALUE, Long.MAX_VALUE);
+    private record Limits(int maxBytes, boolean needsKey, long maxAge, long maxAhead, long readAt) {
+        static final Limits UNKNOWN = new Limits(Integer.MAX_VALUE, false, Long.MAX_VALUE, Long.MAX_VALUE, 0);
 
         @Nullable
         KafkaException violation(ProducerRecord<byte[], byte[]> output) {
@@ -110,14 +113,13 @@ final class TopicLimits {
         return null;
     }
 
-    /** Reads the configuration again before it reports a violation, because an operator may have changed it. */
+    /** An operator may have changed the configuration, so only recent limits can reject an output. */
     private @Nullable KafkaException violation(ProducerRecord<byte[], byte[]> output) {
         Limits limits = topics.get(output.topic());
-        if (limits != null && limits.violation(output) == null) {
-            return null;
+        if (limits == null || (limits.violation(output) != null && System.nanoTime() - limits.readAt > RECENT_NANOS)) {
+            limits = describe(output.topic());
+            topics.put(output.topic(), limits);
         }
-        limits = describe(output.topic());
-        topics.put(output.topic(), limits);
         return limits.violation(output);
     }
 
@@ -146,7 +148,8 @@ final class TopicLimits {
                 size != null && compression.equals("none") ? Integer.parseInt(size.value()) : Integer.MAX_VALUE,
                 policy != null && policy.value().contains(TopicConfig.CLEANUP_POLICY_COMPACT),
                 timestampLimit(config, TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG),
-                timestampLimit(config, TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG));
+                timestampLimit(config, TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG),
+                System.nanoTime());
     }
 
     /** With LogAppendTime, the broker ignores the timestamp of a record. */

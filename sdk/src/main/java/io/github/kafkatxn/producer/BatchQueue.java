@@ -5,6 +5,8 @@ import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.TxnError;
 import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
@@ -133,9 +135,9 @@ final class BatchQueue {
         boolean canTakeFailed = !failed.isEmpty() && busyWithFailed.size() < maxBusyWithFailed;
         if (canTakeFailed && (preferFailed || waiting.isEmpty())) {
             busyWithFailed.add(Thread.currentThread());
-            // Prefer a batch that no producer has tried yet, because its partition may be available.
+            // Prefer batches for other topics, then untried batches, whose partitions may be available.
             PendingBatch next =
-                    failed.stream().filter(PendingBatch::isNew).findFirst().orElse(failed.getFirst());
+                    Collections.min(failed, Comparator.comparing(this::isSlow).thenComparing(batch -> !batch.isNew()));
             failed.remove(next);
             return next;
         }

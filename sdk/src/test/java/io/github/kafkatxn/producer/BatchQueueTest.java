@@ -5,29 +5,35 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.internal.wire.Deadline;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
 
 class BatchQueueTest {
 
     @Test
-    void aNewBatchForASlowTopicDoesNotWaitForRepeatedBatches() {
+    void batchesThatAreLikelyToSucceedAreSentFirst() {
         BatchQueue queue = new BatchQueue(2, "localhost:1");
-        PendingBatch repeated = batch();
-        repeated.startSending(ProducerSettings.builder()
+        PendingBatch repeated = tried(batch("slow"));
+        PendingBatch untried = batch("slow");
+        PendingBatch otherTopic = tried(batch("available"));
+        queue.late(repeated);
+
+        List.of(repeated, untried, otherTopic).forEach(queue::addAgain);
+
+        assertThat(Stream.generate(queue::take).limit(3)).containsExactly(otherTopic, untried, repeated);
+    }
+
+    private static PendingBatch tried(PendingBatch batch) {
+        batch.startSending(ProducerSettings.builder()
                 .bootstrapServers("localhost:1")
                 .transactionalId("pool")
                 .build());
-        PendingBatch untried = batch();
-        queue.addAgain(repeated);
-        queue.addAgain(untried);
-
-        assertThat(queue.take()).isSameAs(untried);
-        assertThat(queue.take()).isSameAs(repeated);
+        return batch;
     }
 
-    private static PendingBatch batch() {
+    private static PendingBatch batch(String topic) {
         return new PendingBatch(
-                List.of(new ProducerRecord<>("orders", new byte[1])), Deadline.in(Duration.ofMinutes(1)), null);
+                List.of(new ProducerRecord<>(topic, new byte[1])), Deadline.in(Duration.ofMinutes(1)), null);
     }
 }

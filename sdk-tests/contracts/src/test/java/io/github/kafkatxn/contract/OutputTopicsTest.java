@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
@@ -66,6 +67,29 @@ class OutputTopicsTest {
                                 .extracting(TransactionDescription::transactionTimeoutMs)
                                 .containsOnly(4_000L);
                     });
+        }
+    }
+
+    @Test
+    void manyForbiddenOutputsNeedFewRequests(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("in:1", "dead:1");
+        try (Admin admin = admin(kafka);
+                var processor = builder(kafka)
+                        .deadLetterTopic("dead")
+                        .maxAttempts(1)
+                        .on(IN, (input, outputs) -> outputs.send(OUT, null, input.value()))
+                        .build()) {
+            admin.createTopics(List.of(new NewTopic("out", 1, (short) 1).configs(Map.of("cleanup.policy", "compact"))))
+                    .all()
+                    .get();
+            Collections.nCopies(200, "no key").forEach(value -> kafka.produce("in", null, value));
+            FaultRule described =
+                    kafka.faults().on(ApiKey.DESCRIBE_CONFIGS).everyTime().delayAnswer(Duration.ofMillis(1));
+            processor.start();
+            kafka.awaitLagZero("g");
+
+            assertThat(kafka.records("dead")).hasSize(200);
+            assertThat(described.hits()).isLessThan(200);
         }
     }
 

@@ -34,8 +34,8 @@ final class BatchLimit {
     void conflict(String topic) {
         noBatchesUntil = System.nanoTime() + WITHOUT_BATCHES.toNanos();
         LOG.info(
-                "Records of {} seem to compete with other transactions for rows. Each record gets a database transaction of"
-                        + " its own for {} s",
+                "Records of {} seem to compete with other transactions for rows, or call a method that runs outside"
+                        + " of their transaction. Each record gets a database transaction of" + " its own for {} s",
                 topic,
                 WITHOUT_BATCHES.toSeconds());
     }

@@ -92,8 +92,6 @@ final class SpringTransaction implements JdbcTransaction {
      */
     @Override
     public boolean endRecord() {
-        // The transform may have caught the exception.
-        requireOwnTransactionIfSuspended();
         if (status.isRollbackOnly()) {
             throw new IllegalStateException(
                     "The transform has returned, but Spring has marked its transaction as rollback-only."
@@ -101,6 +99,8 @@ final class SpringTransaction implements JdbcTransaction {
                             + " list that exception in noRollbackFor");
         }
         status.flush();
+        // The transform or an entity listener may have caught the exception.
+        requireOwnTransactionIfSuspended();
         shared = !suspended && !hasCallbacks() && clearEntities();
         return shared;
     }
@@ -161,6 +161,7 @@ final class SpringTransaction implements JdbcTransaction {
 
     @Override
     public void commit() {
+        shared = false;
         try {
             manager.commit(status);
         } catch (RuntimeException e) {

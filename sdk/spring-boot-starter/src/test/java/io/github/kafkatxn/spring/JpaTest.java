@@ -21,6 +21,9 @@ import jakarta.persistence.PostUpdate;
 import jakarta.persistence.Version;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.ObjectProvider;
@@ -29,7 +32,11 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Hibernate delays statements and lock checks until the commit. */
@@ -52,6 +59,53 @@ class JpaTest {
             }
             assertThat(storedVersion(context)).isEqualTo(3);
         });
+    }
+
+    /** One listener runs after the transform has returned, and the other one during the commit. */
+    @Test
+    void listenersMayCallAMethodOutsideOfTheTransaction(ReferenceCluster kafka) {
+        application(kafka).run(context -> {
+            EntityManager entities = createWallet(context);
+            var manager = context.getBean(JpaTransactionManager.class);
+            TransactionTemplate outside = new TransactionTemplate(manager);
+            outside.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
+            List<String> audited = new CopyOnWriteArrayList<>();
+            List<RuntimeException> failedAtCommit = new CopyOnWriteArrayList<>();
+            manager.addListener(new TransactionExecutionListener() {
+                @Override
+                public void beforeCommit(TransactionExecution transaction) {
+                    call(outside, () -> {}).ifPresent(failedAtCommit::add);
+                }
+            });
+            IntStream.range(0, 20).forEach(order -> kafka.produce("orders", null, Integer.toString(order)));
+            JdbcTransform<String, String> transform =
+                    JdbcTransform.of(context.getBean(Database.class), (connection, order, outputs) -> {
+                        if (order.offset() == 15) {
+                            Wallet wallet = entities.find(Wallet.class, 1);
+                            wallet.listener = () -> call(outside, () -> audited.add(order.value()));
+                            wallet.cents++;
+                        }
+                    });
+            try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
+                    .on(ORDERS, transform)
+                    .build()) {
+                processor.start();
+                kafka.awaitLagZero("g");
+            }
+
+            assertThat(audited).containsExactly("15");
+            assertThat(failedAtCommit).isEmpty();
+        });
+    }
+
+    /** Catches each exception, as many listeners do. */
+    private static Optional<RuntimeException> call(TransactionTemplate transaction, Runnable method) {
+        try {
+            transaction.executeWithoutResult(status -> method.run());
+            return Optional.empty();
+        } catch (RuntimeException e) {
+            return Optional.of(e);
+        }
     }
 
     /** The row lock of the update puts the records of concurrent requests in order. */
