@@ -17,7 +17,9 @@ import io.github.kafkatxn.cluster.internal.node.ClusterClock;
 import io.github.kafkatxn.cluster.internal.share.SharePartition;
 import io.github.kafkatxn.cluster.internal.share.SharePartitionKey;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -255,6 +257,23 @@ public final class ReferenceCluster implements AutoCloseable {
     }
 
     /**
+     * Makes a share group start at the first record of its topics, and read only committed records. By default, a share
+     * group skips the records that are older than its first fetch.
+     *
+     * @param group the id of a share group that has not fetched yet
+     */
+    public void configureShareGroup(String group) {
+        controller.call(decide -> {
+            Map<String, String> configs = new HashMap<>(decide.image().groupConfigs(group));
+            configs.put("share.auto.offset.reset", "earliest");
+            configs.put("share.isolation.level", "read_committed");
+            decide.setGroupConfigs(group, configs);
+            return true;
+        });
+        inspectAll();
+    }
+
+    /**
      * Writes a record to the partition that a Kafka producer would choose for its key. Records without a key go to
      * partition 0.
      *
@@ -278,8 +297,8 @@ public final class ReferenceCluster implements AutoCloseable {
     }
 
     /**
-     * Waits until a consumer group has committed offsets after all committed records of its topics. Throws an
-     * {@link AssertionError} after 60 seconds.
+     * Waits until a consumer group has committed offsets after all committed records of its topics, or a share group
+     * has acknowledged all of them. Throws an {@link AssertionError} after 60 seconds.
      *
      * @param group the group id; the group may join later
      */

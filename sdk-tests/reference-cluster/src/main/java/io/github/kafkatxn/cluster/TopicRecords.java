@@ -9,6 +9,7 @@ import io.github.kafkatxn.cluster.internal.metadata.Controller;
 import io.github.kafkatxn.cluster.internal.metadata.InternalTopics;
 import io.github.kafkatxn.cluster.internal.metadata.TopicInfo;
 import io.github.kafkatxn.cluster.internal.net.ControllerThread;
+import io.github.kafkatxn.cluster.internal.share.SharePartition;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.InvalidTopicException;
@@ -206,11 +208,22 @@ final class TopicRecords {
                 ClusterState.Offset offset = offsets.get(partition);
                 lag.put(
                         partition,
-                        committed(partition, offset == null ? 0 : offset.offset())
+                        committed(partition, offset == null ? shareStart(group, topic, partition) : offset.offset())
                                 .size());
             }
         }
         return lag;
+    }
+
+    /** {@return the start offset of a share partition, or 0 if the group has not fetched from it as a share group} */
+    private long shareStart(String group, TopicInfo topic, TopicPartition partition) {
+        return leaders.inspect(
+                partition,
+                leader -> leader.share()
+                        .partitions()
+                        .find(group, new TopicIdPartition(topic.id(), partition))
+                        .map(SharePartition::startOffset)
+                        .orElse(0L));
     }
 
     private TopicInfo require(String topic) {

@@ -10,8 +10,10 @@ final class AnnotatedSettings {
     private AnnotatedSettings() {}
 
     static ClusterSettings of(WithKafka annotation) {
-        ClusterSettings.Builder settings =
-                ClusterSettings.builder().nodes(annotation.nodes()).transactionVersion(annotation.transactionVersion());
+        ClusterSettings.Builder settings = ClusterSettings.builder()
+                .nodes(annotation.nodes())
+                .transactionVersion(annotation.transactionVersion())
+                .shareVersion(annotation.shareVersion());
         for (String property : annotation.properties()) {
             int equals = indexOf(property, '=', "name=value");
             settings.nodeProperty(

@@ -39,6 +39,9 @@ public @interface WithKafka {
     /** {@return the finalized level of {@code transaction.version}: 0, 1 or 2} */
     int transactionVersion() default 2;
 
+    /** {@return the finalized level of {@code share.version}; 3 adds the acknowledgements of KIP-1289} */
+    int shareVersion() default 2;
+
     /** {@return broker properties for all nodes, each as {@code name=value}} */
     String[] properties() default {};
 

@@ -219,9 +219,7 @@ public final class ShareGroupProtocol {
     }
 
     private ShareGroup findOrCreateGroup(String id) {
-        Optional<Group> found = store.find(id);
-        boolean canCreate = found.isEmpty() || (found.get() instanceof ClassicGroup classic && classic.isEmpty());
-        return canCreate ? new ShareGroup(id) : group(id);
+        return store.find(id).isEmpty() ? new ShareGroup(id) : group(id);
     }
 
     private ShareGroup emptyGroup(String id) {

@@ -239,6 +239,11 @@ public final class SharePartition {
             int deliveryCount,
             @Nullable StagedAcknowledgement staged) {}
 
+    /** {@return the offset of the first record that is neither acknowledged nor archived} */
+    public long startOffset() {
+        return window.start();
+    }
+
     /** {@return the delivery state of all records in the window, in the order of their offsets} */
     public List<View> view() {
         List<View> views = new ArrayList<>();
