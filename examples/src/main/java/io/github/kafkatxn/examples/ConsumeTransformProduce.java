@@ -22,7 +22,9 @@ import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -97,7 +99,12 @@ public final class ConsumeTransformProduce {
 
     @SuppressWarnings("FutureReturnValueIgnored") // if a record or the offsets cannot be sent, the commit fails
     private void processBatch() {
-        ConsumerRecords<String, String> records = consumer.poll(Duration.ofMillis(100));
+        ConsumerRecords<String, String> records;
+        try {
+            records = consumer.poll(Duration.ofMillis(100));
+        } catch (TimeoutException e) {
+            return; // the group coordinator is unavailable
+        }
         if (records.isEmpty()) {
             return;
         }
@@ -126,13 +133,15 @@ public final class ConsumeTransformProduce {
     /** Returns false while the coordinator is unavailable, or the consumer has not joined the group again. */
     private boolean seekToCommittedOffsets() {
         try {
-            consumer.committed(consumer.assignment()).forEach((partition, offset) -> {
-                if (offset == null) {
-                    consumer.seekToBeginning(List.of(partition));
-                } else {
+            Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(consumer.assignment());
+            for (TopicPartition partition : consumer.assignment()) { // the consumer may have lost some meanwhile
+                OffsetAndMetadata offset = committed.get(partition);
+                if (offset != null) {
                     consumer.seek(partition, offset);
+                } else if (committed.containsKey(partition)) {
+                    consumer.seekToBeginning(List.of(partition));
                 }
-            });
+            }
             return true;
         } catch (UnknownMemberIdException | TimeoutException e) {
             return false;

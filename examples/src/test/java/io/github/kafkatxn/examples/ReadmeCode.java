@@ -3,7 +3,6 @@ package io.github.kafkatxn.examples;
 import io.github.kafkatxn.apache.ApacheKafka;
 import io.github.kafkatxn.metrics.TransactionMetrics;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
-import io.github.kafkatxn.processor.Outages;
 import io.github.kafkatxn.processor.RecordTransform;
 import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.StopReason;
@@ -35,7 +34,7 @@ final class ReadmeCode {
         try (var processor = ExactlyOnceProcessor.builder("localhost:9092", "payments")
                 .on(ORDERS, transform)
                 .deadLetterTopic("orders-dead")
-                .outage(exception -> Outages.isOutage(exception) || exception instanceof BankClosedException)
+                .outage(exception -> exception instanceof BankClosedException)
                 .build()) {
             processor.run();
         }

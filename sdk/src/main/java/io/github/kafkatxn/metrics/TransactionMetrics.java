@@ -82,7 +82,7 @@ import org.apache.kafka.common.TopicPartition;
  * <tr><td>{@code kafka.txn.open.age}</td><td>gauge</td><td></td>
  * <td>age of the oldest open transaction, or 0</td></tr>
  * <tr><td>{@code kafka.txn.retries}</td><td>counter</td><td>{@code operation}</td>
- * <td>repeated calls of producers; {@code operation=transform}: repeated calls of transforms</td></tr>
+ * <td>repeated calls of producers; {@code operation=transform}: repeated calls of transforms, except during outages</td></tr>
  * <tr><td>{@code kafka.txn.offsets}</td><td>counter</td><td>{@code path}</td>
  * <td>calls that added input offsets to a transaction; see {@link TransactionListener.OffsetsPath}</td></tr>
  * <tr><td>{@code kafka.txn.share.acknowledgements}</td><td>counter</td><td></td>

@@ -1,9 +1,11 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Bootstrap;
+import io.github.kafkatxn.internal.client.Leaders;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -12,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
@@ -26,6 +29,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.LeaderNotAvailableException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -121,6 +125,34 @@ final class AdminQueries implements AutoCloseable {
         } catch (UnknownTopicOrPartitionException e) {
             return Optional.empty();
         }
+    }
+
+    /**
+     * Like {@link #offsets}, but fails for partitions without a leader. For these, the admin client would send
+     * thousands of metadata requests per second.
+     */
+    Map<TopicPartition, CompletableFuture<Long>> offsetsOfLeaders(
+            Collection<TopicPartition> partitions, OffsetSpec spec) {
+        Map<String, List<TopicPartition>> byTopic =
+                partitions.stream().collect(Collectors.groupingBy(TopicPartition::topic));
+        Map<TopicPartition, CompletableFuture<Long>> futures = new HashMap<>();
+        describe(byTopic.keySet()).forEach((topic, answer) -> {
+            List<TopicPartition> asked = byTopic.getOrDefault(topic, List.of());
+            var offsets = answer.toCompletionStage()
+                    .toCompletableFuture()
+                    .thenApply(described -> offsets(
+                            asked.stream()
+                                    .filter(partition -> Leaders.hasLeader(described, partition.partition()))
+                                    .toList(),
+                            spec));
+            asked.forEach(partition -> futures.put(
+                    partition,
+                    offsets.thenCompose(all -> all.getOrDefault(
+                            partition,
+                            CompletableFuture.failedFuture(
+                                    new LeaderNotAvailableException("the partition has no leader"))))));
+        });
+        return futures;
     }
 
     /** Asks for offsets as a read_committed consumer sees them. Does not wait for the responses. */

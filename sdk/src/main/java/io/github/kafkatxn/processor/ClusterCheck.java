@@ -163,8 +163,8 @@ final class ClusterCheck {
     private void warnIf(ConfigEntry entry, String name, String value, String consequence) {
         if (entry.name().equals(name) && value.equals(entry.value())) {
             LOG.warn(
-                    "{}: the share group {} because of {}={}. Change it with kafka-configs.sh --alter --group {}"
-                            + " --add-config {}={}",
+                    "{}: the share group {} because of {}={}. Change it with kafka-configs.sh"
+                            + " --bootstrap-server HOST:PORT --alter --group {}" + " --add-config {}={}",
                     settings.name,
                     consequence,
                     name,

@@ -232,7 +232,7 @@ final class CommitLoop {
             lane.stop(StopReason.of(
                     Kind.FENCED,
                     "Another running processor has the same instance name as this one (" + lane.settings.name
-                            + "). Give each instance its own, or none",
+                            + "). Give each processor of the group its own, or none",
                     reason));
         }
         boolean usable = false;

@@ -45,7 +45,7 @@ final class GroupLag {
         long lag = lane.commits.lag(ends);
         lane.notifyListeners(listener -> listener.onLag(lane.number, lag));
         try {
-            requested = lane.cluster.offsets(partitions, OffsetSpec.latest());
+            requested = lane.cluster.offsetsOfLeaders(partitions, OffsetSpec.latest());
         } catch (KafkaException e) {
             LOG.debug("{}: cannot ask for the ends of the partitions", lane, e);
         }

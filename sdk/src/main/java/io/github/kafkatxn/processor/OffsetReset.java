@@ -46,8 +46,8 @@ final class OffsetReset {
                     + partitions.iterator().next()
                     + " has no valid committed offset: set it with kafka-consumer-groups.sh --reset-offsets");
         }
-        Map<TopicPartition, CompletableFuture<Long>> offsets =
-                cluster.offsets(partitions, policy.equals("earliest") ? OffsetSpec.earliest() : OffsetSpec.latest());
+        Map<TopicPartition, CompletableFuture<Long>> offsets = cluster.offsetsOfLeaders(
+                partitions, policy.equals("earliest") ? OffsetSpec.earliest() : OffsetSpec.latest());
         if (policy.startsWith(BY_DURATION)) {
             OffsetSpec time = OffsetSpec.forTimestamp(
                     Math.max(0, System.currentTimeMillis() - TimeUnit.MILLISECONDS.convert(age())));

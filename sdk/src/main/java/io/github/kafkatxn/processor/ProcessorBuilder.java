@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.ClientVersion;
+import io.github.kafkatxn.internal.client.OutageExceptions;
 import io.github.kafkatxn.producer.TransactionListener;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,9 +54,7 @@ public final class ProcessorBuilder<P extends Processor> {
     Duration transformTimeout = Duration.ofMinutes(5);
     Duration shutdownTimeout = Duration.ofSeconds(30);
     Duration giveUpAfter = Duration.ofDays(365);
-
-    @Nullable
-    Predicate<Throwable> outage;
+    Predicate<Throwable> outage = OutageExceptions::isOutage;
 
     ProcessorBuilder(String bootstrapServers, String groupId, boolean shareGroup, Function<Settings, P> create) {
         this.create = create;
@@ -261,16 +260,17 @@ public final class ProcessorBuilder<P extends Processor> {
      * processor then repeats the record until the system works again.
      *
      * <p>The processor calls the predicate with the exception that a transform or serde threw, then with each of its
-     * causes. The first call of this method replaces the default, {@link Outages#isOutage}. Each further call adds a
-     * predicate, and one match is enough. To keep the default, use {@code e -> Outages.isOutage(e) || e instanceof
-     * MyException}.
+     * causes. Each call of this method adds a predicate, and one match is enough.
+     *
+     * <p>The usual connection errors and timeouts of sockets, HTTP clients, SQL, Spring Data and schema registries are
+     * always outages. The guide {@code failures.md} lists them. To make such a failure a dead letter, throw a
+     * {@link RejectedRecordException}.
      *
      * @param predicate returns true for an outage; must be thread-safe
      * @return this
      */
     public ProcessorBuilder<P> outage(Predicate<Throwable> predicate) {
-        Objects.requireNonNull(predicate, "outage");
-        this.outage = outage == null ? predicate : outage.or(predicate);
+        this.outage = outage.or(Objects.requireNonNull(predicate, "outage"));
         return this;
     }
 

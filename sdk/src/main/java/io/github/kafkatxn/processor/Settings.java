@@ -108,7 +108,7 @@ final class Settings {
         this.shutdownTimeout = builder.shutdownTimeout;
         this.giveUpAfter = builder.giveUpAfter;
         this.maxAttempts = builder.maxAttempts;
-        this.outage = Objects.requireNonNullElse(builder.outage, Outages::isOutage);
+        this.outage = builder.outage;
         this.listeners = List.copyOf(builder.listeners);
         this.consumerProperties = Map.copyOf(consumerProperties);
         this.offsetReset = offsetReset;
@@ -186,6 +186,11 @@ final class Settings {
         Object reset = consumer.remove(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG);
         Map<String, Object> parsed = parse(consumer);
         Duration maxPollInterval = Duration.ofMillis(number(parsed, ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG));
+        int session = number(parsed, ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG);
+        int heartbeat = number(parsed, ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG);
+        require(
+                session > heartbeat,
+                "session.timeout.ms=" + session + " must be above heartbeat.interval.ms=" + heartbeat);
         ProducerSettings producer = producer(builder);
         Object servers = builder.consumerProperties.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG);
         Object producerServers = builder.producerProperties.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG);

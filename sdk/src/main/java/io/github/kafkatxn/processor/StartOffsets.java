@@ -22,6 +22,7 @@ import org.slf4j.LoggerFactory;
 final class StartOffsets {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration WARNING_INTERVAL = Duration.ofSeconds(10);
 
     /** Why a partition has no valid position. */
     enum Reason {
@@ -43,6 +44,7 @@ final class StartOffsets {
     private final Lane lane;
     private final Map<PartitionQueue, Search> searches = new HashMap<>();
     private long noRequestBefore = System.nanoTime();
+    private long noWarningBefore = System.nanoTime();
 
     StartOffsets(Lane lane) {
         this.lane = lane;
@@ -101,11 +103,14 @@ final class StartOffsets {
         if (cause instanceof AuthenticationException || cause instanceof AuthorizationException) {
             throw (KafkaException) cause;
         }
-        LOG.warn(
-                "{}: could not fetch the start offsets of {}; trying again. The other partitions continue. Reason: {}",
-                lane,
-                queues,
-                cause.toString());
+        if (System.nanoTime() - noWarningBefore >= 0) {
+            noWarningBefore = System.nanoTime() + WARNING_INTERVAL.toNanos();
+            LOG.warn(
+                    "{}: could not fetch the start offsets of {}; trying again. The other partitions continue. Reason: {}",
+                    lane,
+                    queues,
+                    cause.toString());
+        }
         noRequestBefore = System.nanoTime() + RETRY_INTERVAL.toNanos();
     }
 

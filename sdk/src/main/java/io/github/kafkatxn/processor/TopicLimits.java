@@ -38,7 +38,7 @@ final class TopicLimits {
      *
      * @param maxAge how many milliseconds a timestamp may be in the past
      * @param maxAhead how many milliseconds a timestamp may be in the future
-     * @param readAt when a broker has returned them, in {@link System#nanoTime()}
+     * @param readAt when a broker returned these limits, in {@link System#nanoTime()}
      */
     private record Limits(int maxBytes, boolean needsKey, long maxAge, long maxAhead, long readAt) {
         static final Limits UNKNOWN = new Limits(Integer.MAX_VALUE, false, Long.MAX_VALUE, Long.MAX_VALUE, 0);

@@ -39,6 +39,7 @@ final class BatchQueue {
 
     private final int maxBusyWithFailed;
     private boolean preferFailed;
+    private boolean preferOldest = true;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final String servers;
     private final AtomicInteger connected = new AtomicInteger();
@@ -135,9 +136,13 @@ final class BatchQueue {
         boolean canTakeFailed = !failed.isEmpty() && busyWithFailed.size() < maxBusyWithFailed;
         if (canTakeFailed && (preferFailed || waiting.isEmpty())) {
             busyWithFailed.add(Thread.currentThread());
-            // Prefer batches for other topics, then untried batches, whose partitions may be available.
-            PendingBatch next =
-                    Collections.min(failed, Comparator.comparing(this::isSlow).thenComparing(batch -> !batch.isNew()));
+            // Every second turn is for the batch that is most likely to succeed: its topics are not slow, or it is
+            // untried. The other turns are for the oldest batch, so that no batch waits forever.
+            preferOldest = !preferOldest;
+            PendingBatch next = preferOldest
+                    ? failed.getFirst()
+                    : Collections.min(
+                            failed, Comparator.comparing(this::isSlow).thenComparing(batch -> !batch.isNew()));
             failed.remove(next);
             return next;
         }

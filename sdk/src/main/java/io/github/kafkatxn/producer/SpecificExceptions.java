@@ -62,7 +62,9 @@ final class SpecificExceptions {
                 && Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                         .limit(MAX_CAUSES)
                         .anyMatch(cause -> OutageExceptions.isOutage(cause) || cause instanceof InterruptedException);
-        return unreachable ? new DisconnectException("the serializer cannot reach another system", failure) : failure;
+        return unreachable
+                ? new DisconnectException("the serializer or the partitioner cannot reach another system", failure)
+                : failure;
     }
 
     private static Map<String, Errors> byText() {

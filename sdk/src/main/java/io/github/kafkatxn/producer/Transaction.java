@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p><strong>After any failure the transaction can only be aborted</strong>, whether the serializer, the partitioner, a
  * broker, a callback or the offsets caused it. {@link #commit()} then returns the first failure instead of committing
- * only a part of the records. The only exception is a cluster that does not support
+ * only a part of the records. The transaction stays usable only if the cluster does not support
  * {@link #sendShareAcknowledgementsToTransaction}. If an interceptor throws, Kafka only logs the exception and still
  * sends the record. If an interceptor returns null, the transaction fails.
  *
@@ -216,8 +216,8 @@ public final class Transaction<K, V> {
      *     error names the partitions that have rejected acknowledgements. {@code InvalidRecordStateException} means
      *     that the acquisition lock of a record has ended, so another member may have the record. If the cluster does
      *     not support this call (KIP-1289, a draft, and {@code transaction.version} 2), the result is
-     *     {@link TxnResult.InvalidConfiguration}, and the transaction stays usable. <strong>If you then commit,
-     *     acknowledge the records with the consumer</strong>, or the group delivers them again
+     *     {@link TxnResult.InvalidConfiguration}, and the transaction stays usable. <strong>If you then commit, call
+     *     {@code takeBack} and acknowledge the records again</strong>, or the group delivers them again
      */
     public TxnResult<ShareAcknowledgements> sendShareAcknowledgementsToTransaction(
             ShareAcknowledgements acknowledgements, ShareGroupMetadata member) {

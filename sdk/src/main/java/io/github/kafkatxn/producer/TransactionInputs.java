@@ -116,8 +116,8 @@ final class TransactionInputs<K, V> {
         if (exception instanceof MissingCapabilityException) {
             // No request was sent, so the transaction stays usable.
             LOG.warn(
-                    "{}: {} share acknowledgements are not part of the transaction. If it commits, acknowledge them with"
-                            + " the consumer, or their records are processed twice. Reason: {}",
+                    "{}: {} share acknowledgements are not part of the transaction. If it commits, call takeBack and"
+                            + " acknowledge the records again, or they are processed twice. Reason: {}",
                     transaction.transactionalId(),
                     acknowledgements.records(),
                     exception.getMessage());

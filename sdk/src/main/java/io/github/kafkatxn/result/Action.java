@@ -10,8 +10,10 @@ public enum Action {
 
     /**
      * Abort the transaction, seek the partitions that are still assigned to their committed offsets, and continue with
-     * the same producer. If a partition has no committed offset, seek to the first record that you have read from it. A
-     * share consumer drops the records and polls again.
+     * the same producer. If a partition has no committed offset, seek to the first record that you have read from it.
+     *
+     * <p>A share consumer must not poll yet, because the poll would send its acknowledgements outside of a transaction.
+     * Call {@code takeBack} if you have taken them. Then acknowledge each record with {@code RELEASE}, and poll.
      */
     ABORT_AND_REPLAY,
 

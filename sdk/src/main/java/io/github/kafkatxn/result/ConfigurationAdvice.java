@@ -6,6 +6,7 @@ import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
+import org.apache.kafka.common.errors.InconsistentGroupProtocolException;
 import org.apache.kafka.common.errors.InvalidCommitOffsetSizeException;
 import org.apache.kafka.common.errors.InvalidGroupIdException;
 import org.apache.kafka.common.errors.InvalidTimestampException;
@@ -81,8 +82,10 @@ final class ConfigurationAdvice {
             return "the name of the topic (letters, digits, '.', '_' and '-'; no internal topic)";
         } else if (cause instanceof InvalidGroupIdException) {
             return "group.id";
+        } else if (cause instanceof InconsistentGroupProtocolException) {
+            return "group.id if a share group has this id, or else partition.assignment.strategy";
         } else if (cause instanceof SerializationException) {
-            return operation == Operation.POLL ? "the deserializer" : "the serializer";
+            return operation == Operation.POLL ? "the deserializer" : "the serializer or the partitioner";
         } else if (cause instanceof FencedInstanceIdException || cause instanceof UnreleasedInstanceIdException) {
             return "group.instance.id (every member needs its own; another one uses this id, so close this consumer)";
         } else if (cause instanceof OffsetMetadataTooLarge || cause instanceof InvalidCommitOffsetSizeException) {

@@ -212,10 +212,10 @@ public final class TransactionalShareConsumer<K, V> implements AutoCloseable {
     }
 
     /**
-     * Returns records to this consumer after an aborted transaction, as if it had just polled them. Acknowledge each
-     * record again before the next poll. You can use another type: {@code RELEASE} gives the record to other members,
-     * and {@code RENEW} extends its lock. Does not block and does not check the locks. If a lock has expired, the
-     * broker rejects the new acknowledgement.
+     * Returns records to this consumer if no transaction has committed their acknowledgements, as if it had just polled
+     * them. Acknowledge each record again before the next poll. You can use another type: {@code RELEASE} gives the
+     * record to other members, and {@code RENEW} extends its lock. Does not block and does not check the locks. If a
+     * lock has expired, the broker rejects the new acknowledgement.
      *
      * @param acknowledgements acknowledgements of this consumer that were never sent, or whose transaction was aborted
      * @throws IllegalArgumentException if they are from another consumer

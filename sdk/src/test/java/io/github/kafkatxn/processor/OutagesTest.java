@@ -3,6 +3,7 @@ package io.github.kafkatxn.processor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.kafkatxn.internal.client.OutageExceptions;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -54,7 +55,7 @@ class OutagesTest {
     @ParameterizedTest
     @MethodSource("outages")
     void aConnectionThatFailsIsAnOutage(Throwable exception) {
-        assertThat(Outages.isOutage(exception)).isTrue();
+        assertThat(OutageExceptions.isOutage(exception)).isTrue();
     }
 
     /** As a proxy does whose service is not running. */
@@ -77,7 +78,7 @@ class OutagesTest {
             assertThatThrownBy(response::get)
                     .cause()
                     .isExactlyInstanceOf(IOException.class)
-                    .matches(Outages::isOutage);
+                    .matches(OutageExceptions::isOutage);
         }
     }
 
@@ -95,7 +96,7 @@ class OutagesTest {
                         .getOutputStream()
                         .write("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\nx".getBytes(StandardCharsets.UTF_8));
 
-                assertThatThrownBy(response::get).cause().matches(exception -> !Outages.isOutage(exception));
+                assertThatThrownBy(response::get).cause().matches(exception -> !OutageExceptions.isOutage(exception));
             }
         }
     }
@@ -103,9 +104,10 @@ class OutagesTest {
     /** A deserializer throws an EOFException if a record is too short. */
     @Test
     void otherExceptionsAreNoOutage() {
-        assertThat(Outages.isOutage(new EOFException())).isFalse();
-        assertThat(Outages.isOutage(new SQLException("duplicate key", "23505"))).isFalse();
-        assertThat(Outages.isOutage(new IllegalStateException())).isFalse();
+        assertThat(OutageExceptions.isOutage(new EOFException())).isFalse();
+        assertThat(OutageExceptions.isOutage(new SQLException("duplicate key", "23505")))
+                .isFalse();
+        assertThat(OutageExceptions.isOutage(new IllegalStateException())).isFalse();
     }
 
     @ParameterizedTest
@@ -120,7 +122,7 @@ class OutagesTest {
         "422, false"
     })
     void theStatusOfASchemaRegistryDecides(int status, boolean outage) {
-        assertThat(Outages.isOutage(new RestClientException(status))).isEqualTo(outage);
+        assertThat(OutageExceptions.isOutage(new RestClientException(status))).isEqualTo(outage);
     }
 
     /** Like the exception of Confluent's client, which is not in Maven Central. */

@@ -12,16 +12,17 @@ import org.junit.jupiter.api.Test;
 class BatchQueueTest {
 
     @Test
-    void batchesThatAreLikelyToSucceedAreSentFirst() {
+    void theOldestBatchAlternatesWithTheOneThatIsMostLikelyToSucceed() {
         BatchQueue queue = new BatchQueue(2, "localhost:1");
         PendingBatch repeated = tried(batch("slow"));
+        PendingBatch alsoRepeated = tried(batch("slow"));
         PendingBatch untried = batch("slow");
         PendingBatch otherTopic = tried(batch("available"));
         queue.late(repeated);
 
-        List.of(repeated, untried, otherTopic).forEach(queue::addAgain);
+        List.of(repeated, alsoRepeated, untried, otherTopic).forEach(queue::addAgain);
 
-        assertThat(Stream.generate(queue::take).limit(3)).containsExactly(otherTopic, untried, repeated);
+        assertThat(Stream.generate(queue::take).limit(4)).containsExactly(otherTopic, repeated, untried, alsoRepeated);
     }
 
     private static PendingBatch tried(PendingBatch batch) {

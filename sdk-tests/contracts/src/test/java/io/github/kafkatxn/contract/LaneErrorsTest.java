@@ -150,11 +150,10 @@ class LaneErrorsTest extends ProcessorContract {
     void aConsumerThatCannotBeCreatedIsExplained() {
         Topics topics = topics(1);
 
-        StopReason reason = awaitStop(start(copy(topics)
-                .consumerProperty("session.timeout.ms", 3_000)
-                .consumerProperty("heartbeat.interval.ms", 3_000)));
+        StopReason reason =
+                awaitStop(start(copy(topics).consumerProperty("partition.assignment.strategy", "java.lang.String")));
 
-        assertThat(reason.message()).contains("Heartbeat must be set lower than the session timeout");
+        assertThat(reason.message()).contains("java.lang.String", "ConsumerPartitionAssignor");
     }
 
     private ProcessorBuilder<ExactlyOnceProcessor> copy(Topics topics) {

@@ -108,7 +108,8 @@ abstract class ProcessorLogContract extends ProcessorContract {
         feedUniqueKeys(topics, 0, 10);
         AtomicInteger attempts = new AtomicInteger();
         try (CapturedLog log = new CapturedLog()) {
-            start(withLongTimeouts(withDefaults(topics)).on(topics.input(), (record, outputs) -> {
+            // A predicate of the application does not replace the usual outages.
+            start(withLongTimeouts(withDefaults(topics)).outage(none -> false).on(topics.input(), (record, outputs) -> {
                 if (attempts.incrementAndGet() < 6) {
                     throw new ConnectException("Connection refused");
                 }

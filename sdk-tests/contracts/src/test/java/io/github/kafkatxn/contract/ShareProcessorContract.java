@@ -50,6 +50,23 @@ abstract class ShareProcessorContract extends ShareContract {
     }
 
     @Test
+    void theIdOfAnEmptyConsumerGroupStopsTheProcessor() {
+        Topics topics = shareTopics(1);
+        feed(topics, 0, 1);
+        try (var consumer = settings(topics, Protocol.CLASSIC)
+                .on(topics.input(), topics.copy())
+                .build()) {
+            consumer.start();
+            awaitLagZero(topics);
+        }
+
+        ShareProcessor processor = startShare(topics, settings(topics), topics.copy());
+
+        eventually("the stop").until(() -> processor.stopReason().isPresent());
+        assertThat(processor.stopReason().orElseThrow()).asString().contains("CONFIGURATION", "Use another group id");
+    }
+
+    @Test
     void lanesShareOnePartition() {
         Topics topics = shareTopics(1);
         Set<Thread> threads = ConcurrentHashMap.newKeySet();

@@ -82,8 +82,7 @@ abstract class DatabaseContract {
                     shop.pay(connection, order, outputs);
                 })
                 .parallelism(2)
-                .maxAttempts(applicationIgnoresIt ? 100 : 1)
-                .outage(none -> false));
+                .maxAttempts(applicationIgnoresIt ? 100 : 1));
         shop.valuesUntil(shop.payments, "a");
         assertThat(shop.valuesUntil(shop.payments, "b")).containsExactlyInAnyOrder("a", "b");
         assertThat(shop.query("SELECT cents FROM #accounts")).containsExactly("2", "2");

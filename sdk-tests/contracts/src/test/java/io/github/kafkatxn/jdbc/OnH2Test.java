@@ -21,6 +21,9 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.metrics.JmxReporter;
 import org.apache.kafka.common.protocol.Errors;
@@ -211,6 +214,23 @@ class OnH2Test extends DatabaseContract {
         zombie.close();
         shop.send(next, List.of("c"));
         assertThat(shop.valuesUntil(shop.payments, "c")).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    @WithKafka(nodes = 3)
+    void theTopicOfTheRelayHasThreeReplicas(ReferenceCluster kafka) throws Exception {
+        Outbox outbox = shop.outbox(shop.database);
+        shop.send(outbox, List.of("a"));
+        shop.valuesUntil(shop.payments, "a");
+
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()))) {
+            var topics =
+                    admin.describeTopics(List.of(shop.name)).allTopicNames().get();
+            assertThat(topics.values())
+                    .flatMap(TopicDescription::partitions)
+                    .flatMap(TopicPartitionInfo::replicas)
+                    .hasSize(3);
+        }
     }
 
     @Test

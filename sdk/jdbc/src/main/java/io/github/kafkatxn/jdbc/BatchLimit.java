@@ -35,7 +35,7 @@ final class BatchLimit {
         noBatchesUntil = System.nanoTime() + WITHOUT_BATCHES.toNanos();
         LOG.info(
                 "Records of {} seem to compete with other transactions for rows, or call a method that runs outside"
-                        + " of their transaction. Each record gets a database transaction of" + " its own for {} s",
+                        + " of their transaction. Each record gets a database transaction of its own for {} s",
                 topic,
                 WITHOUT_BATCHES.toSeconds());
     }

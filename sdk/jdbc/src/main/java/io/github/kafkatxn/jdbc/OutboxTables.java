@@ -51,10 +51,7 @@ final class OutboxTables {
     RelayRow relayRow() throws SQLException {
         List<RelayRow> rows = database.inTransaction(sql -> sql.query("SELECT * FROM #relay", this::relayRow));
         if (rows.isEmpty()) {
-            // The random part separates outboxes that have the same name but different databases.
-            database.inTransaction(sql -> sql.update(
-                    "INSERT INTO #relay (id, transactional_id, heartbeat) VALUES (1, ?, 0)",
-                    name + "/" + UUID.randomUUID()));
+            createRelayRow();
             return relayRow();
         }
         String known = rows.get(0).transactionalId().replaceFirst("/.*", "");
@@ -63,6 +60,21 @@ final class OutboxTables {
                     + ". Use that name, or another table prefix");
         }
         return rows.get(0);
+    }
+
+    private void createRelayRow() throws SQLException {
+        try {
+            // The random part separates outboxes that have the same name but different databases.
+            database.inTransaction(sql -> sql.update(
+                    "INSERT INTO #relay (id, transactional_id, heartbeat) VALUES (1, ?, 0)",
+                    name + "/" + UUID.randomUUID()));
+        } catch (SQLException e) {
+            // Another relay may have inserted the row at the same time.
+            if (database.inTransaction(sql -> sql.query("SELECT 1 FROM #relay", row -> true))
+                    .isEmpty()) {
+                throw e;
+            }
+        }
     }
 
     private RelayRow relayRow(ResultSet row) throws SQLException {

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.jdbc;
 
 import io.github.kafkatxn.internal.client.Bootstrap;
+import io.github.kafkatxn.internal.client.Leaders;
 import io.github.kafkatxn.internal.client.RecordSearch;
 import java.time.Duration;
 import java.util.Arrays;
@@ -13,12 +14,14 @@ import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.LeaderNotAvailableException;
 import org.apache.kafka.common.utils.Utils;
 
 /**
@@ -30,6 +33,7 @@ import org.apache.kafka.common.utils.Utils;
  */
 record PositionTopic(String name, Map<String, Object> client) {
     private static final int TIMEOUT_MILLIS = 10_000;
+    private static final short REPLICAS = 3;
 
     /** Creates the topic if necessary. Returns the offset after its last record, open transactions included. */
     long prepare() throws InterruptedException {
@@ -39,12 +43,16 @@ record PositionTopic(String name, Map<String, Object> client) {
         Admin admin = Bootstrap.create(properties, () -> Admin.create(properties));
         try {
             if (!admin.listTopics().names().get().contains(name)) {
-                NewTopic topic = new NewTopic(name, Optional.of(1), Optional.empty())
+                // With Kafka's default of one replica, each restart of that broker would stop the relay.
+                boolean replicated = admin.describeCluster().nodes().get().size() >= REPLICAS;
+                NewTopic topic = new NewTopic(
+                                name, Optional.of(1), replicated ? Optional.of(REPLICAS) : Optional.empty())
                         .configs(Map.of(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_COMPACT));
                 admin.createTopics(Set.of(topic)).all().get();
                 return 0;
             }
             requireCompaction(admin);
+            requireLeader(admin);
             return admin.listOffsets(Map.of(partition(), OffsetSpec.latest()))
                     .partitionResult(partition())
                     .get()
@@ -56,6 +64,17 @@ record PositionTopic(String name, Map<String, Object> client) {
                     e.getCause());
         } finally {
             admin.close(Duration.ZERO);
+        }
+    }
+
+    /** Without a leader, {@code listOffsets} sends thousands of metadata requests per second. */
+    private void requireLeader(Admin admin) throws InterruptedException, ExecutionException {
+        for (TopicDescription topic :
+                admin.describeTopics(Set.of(name)).allTopicNames().get().values()) {
+            if (!Leaders.hasLeader(topic, 0)) {
+                throw new LeaderNotAvailableException(
+                        "The partition " + partition() + ", in which the relay stores its position, has no leader");
+            }
         }
     }
 

@@ -1,6 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
-import io.github.kafkatxn.processor.Outages;
+import io.github.kafkatxn.internal.client.OutageExceptions;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.Set;
@@ -41,7 +41,7 @@ final class SqlErrors {
         return isConflict(thrown)
                 || hasState(thrown, "25006")
                 || sqlCauses(thrown).anyMatch(SqlErrors::needsMigration)
-                || sqlCauses(thrown).anyMatch(Outages::isOutage);
+                || sqlCauses(thrown).anyMatch(OutageExceptions::isOutage);
     }
 
     private static boolean needsMigration(SQLException e) {

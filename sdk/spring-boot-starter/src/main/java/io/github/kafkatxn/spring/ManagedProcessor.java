@@ -64,7 +64,12 @@ public final class ManagedProcessor {
     }
 
     private List<PreflightProblem> preflight(Processor checked) {
-        return checked.preflight(properties.preflightTimeout(), properties.outputTopics());
+        try {
+            return checked.preflight(properties.preflightTimeout(), properties.outputTopics());
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "kafka-txn.processors." + name + ".preflight-timeout: " + e.getMessage(), e);
+        }
     }
 
     /**

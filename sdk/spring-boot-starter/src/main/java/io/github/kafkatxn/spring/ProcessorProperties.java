@@ -1,6 +1,5 @@
 package io.github.kafkatxn.spring;
 
-import io.github.kafkatxn.processor.Outages;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.TransformOrder;
 import java.time.Duration;
@@ -84,9 +83,7 @@ public record ProcessorProperties(
             }
             builder.parallelism(parallelism, order);
         }
-        if (!outageExceptions.isEmpty()) {
-            builder.outage(e -> Outages.isOutage(e) || outageExceptions.stream().anyMatch(type -> type.isInstance(e)));
-        }
+        outageExceptions.forEach(type -> builder.outage(type::isInstance));
         if (atLeastOnce) {
             builder.atLeastOnce();
         }

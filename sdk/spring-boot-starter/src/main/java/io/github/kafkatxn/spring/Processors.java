@@ -2,6 +2,7 @@ package io.github.kafkatxn.spring;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -42,14 +43,20 @@ public final class Processors implements SmartLifecycle {
             }
         }
         // The map has a separate entry for each spelling of a name, so this binds the properties of each bean again.
-        definitions.forEach((name, definition) -> all.put(
-                name,
-                new ManagedProcessor(
-                        name,
-                        definition,
-                        binder(environment, name)
-                                .bindOrCreate(prefix(name), Bindable.of(ProcessorProperties.class), null),
-                        factory)));
+        Map<List<String>, String> instances = new HashMap<>();
+        definitions.forEach((name, definition) -> {
+            ProcessorProperties own =
+                    binder(environment, name).bindOrCreate(prefix(name), Bindable.of(ProcessorProperties.class), null);
+            String other = own.groupId() == null || own.instance() == null
+                    ? null
+                    : instances.put(List.of(own.groupId(), own.instance()), name);
+            if (other != null) {
+                throw new IllegalArgumentException("the processors " + other + " and " + name + " have group-id="
+                        + own.groupId() + " and instance=" + own.instance() + ", so they would fence each other."
+                        + " Add the name of the bean to each instance");
+            }
+            all.put(name, new ManagedProcessor(name, definition, own, factory));
+        });
     }
 
     /** Spring Boot finds a variable with {@code CARD_PAYMENTS} only under a name with {@code card-payments}. */

@@ -25,7 +25,7 @@ final class SpringTransaction implements JdbcTransaction {
     private final Connection connection;
     private boolean committed;
 
-    /** An earlier record has finished in this transaction, so any further record shares the transaction with it. */
+    /** An earlier record has finished in this transaction, and the last statements have not run yet. */
     private boolean shared;
 
     /** The current record has called a method that runs outside of this transaction. */
@@ -92,6 +92,8 @@ final class SpringTransaction implements JdbcTransaction {
      */
     @Override
     public boolean endRecord() {
+        // The transform may have caught the exception.
+        requireOwnTransactionIfSuspended();
         if (status.isRollbackOnly()) {
             throw new IllegalStateException(
                     "The transform has returned, but Spring has marked its transaction as rollback-only."
@@ -99,10 +101,11 @@ final class SpringTransaction implements JdbcTransaction {
                             + " list that exception in noRollbackFor");
         }
         status.flush();
-        // The transform or an entity listener may have caught the exception.
+        // An entity listener may have caught it.
         requireOwnTransactionIfSuspended();
-        shared = !suspended && !hasCallbacks() && clearEntities();
-        return shared;
+        boolean more = !suspended && !hasCallbacks() && clearEntities();
+        shared |= more;
+        return more;
     }
 
     /** {@return false if the commit still needs the cached entities} */
@@ -143,12 +146,16 @@ final class SpringTransaction implements JdbcTransaction {
     @Override
     public void runLast(Runnable statements) {
         if (!hasCallbacks()) {
+            shared = false;
             statements.run();
             return;
         }
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
             @Override
             public void beforeCommit(boolean readOnly) {
+                // A BEFORE_COMMIT listener may have caught the exception.
+                requireOwnTransactionIfSuspended();
+                shared = false;
                 statements.run();
             }
 
@@ -161,7 +168,6 @@ final class SpringTransaction implements JdbcTransaction {
 
     @Override
     public void commit() {
-        shared = false;
         try {
             manager.commit(status);
         } catch (RuntimeException e) {

@@ -11,6 +11,7 @@ import io.github.kafkatxn.jdbc.JdbcTransform;
 import io.github.kafkatxn.spring.ProcessorStatus.State;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
@@ -100,6 +101,33 @@ class CallbacksTest {
                         IntStream.range(0, 20).mapToObj(Integer::toString).toArray(String[]::new)));
 
         assertThat(bookings(database)).isEqualTo(20);
+    }
+
+    @Test
+    void aCallbackOutsideOfTheTransactionSeesWhatEarlierRecordsHaveBooked() throws Exception {
+        for (int i = 0; i < 10; i++) {
+            shop.produce(shop.orders, "order");
+        }
+        TransactionTemplate outside = new TransactionTemplate(new JdbcTransactionManager(database));
+        outside.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
+        AtomicInteger seen = new AtomicInteger(-1);
+        JdbcTransform<String, String> transform = JdbcTransform.of(database, (connection, order, outputs) -> {
+            book(database);
+            if (order.offset() == 9) {
+                outputs.send(shop.payments, order.key(), "last");
+                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public void beforeCommit(boolean readOnly) {
+                        outside.executeWithoutResult(status -> seen.set(bookings(database)));
+                    }
+                });
+            }
+        });
+
+        application(transform).run(context -> shop.awaitValues(shop.payments, "last"));
+
+        assertThat(seen).hasValue(9);
+        assertThat(bookings(database)).isEqualTo(10);
     }
 
     private void assertEachOrderSeesTheEarlierBookings(Runnable beforeCommit) throws Exception {

@@ -66,7 +66,8 @@ class ConfigurationTest {
             transform-timeout=0s                     | transformTimeout=PT0S
             give-up-after=0s                         | giveUpAfter=PT0S
             shutdown-timeout=31s                     | at most spring.lifecycle.timeout-per-shutdown-phase=PT30S
-            preflight-timeout=0s                     | preflight timeout PT0S
+            preflight-timeout=0s                     | payments.preflight-timeout: the preflight timeout PT0S
+            consumer-properties.session.timeout.ms=9 | must be above heartbeat.interval.ms=3000
             at-least-once=true                       | is for share groups
             instance=                                | instance must not be empty
             instance=${POD}                          | instance=${POD} contains a placeholder without a value
@@ -79,6 +80,17 @@ class ConfigurationTest {
             """)
     void aWrongPropertyFailsTheStart(String property, String message) {
         assertFails(application(PAY).withPropertyValues(PREFIX + property), message);
+    }
+
+    @Test
+    void twoProcessorsWithTheSameTransactionalIdsFailTheStart() {
+        var application = application(PAY).withBean("refunds", ProcessorDefinition.class, () -> PAY);
+        for (String bean : List.of("payments", "refunds")) {
+            String prefix = "kafka-txn.processors." + bean;
+            application = application.withPropertyValues(prefix + ".group-id=shop", prefix + ".instance=pod-0");
+        }
+
+        assertFails(application, "have group-id=shop and instance=pod-0");
     }
 
     @Test

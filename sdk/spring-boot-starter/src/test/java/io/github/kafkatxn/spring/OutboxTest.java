@@ -165,7 +165,10 @@ class OutboxTest {
                 "spring.kafka.producer.properties.partitioner.class=" + RoundRobinPartitioner.class.getName());
 
         partitioned
-                .withPropertyValues(off + "=", "kafka-txn.pool.producer-properties.partitioner.class=")
+                .withPropertyValues(
+                        off + "=",
+                        "kafka-txn.pool.producer-properties.partitioner.class=",
+                        "kafka-txn.pool.producer-properties.max.block.ms=60000")
                 .run(context -> {
                     assertThat(context.getBean(TransactionPool.class)).isNotNull();
                     send(context, shop.orders, "1");

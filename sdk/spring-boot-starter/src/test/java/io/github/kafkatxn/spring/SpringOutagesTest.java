@@ -2,7 +2,7 @@ package io.github.kafkatxn.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.processor.Outages;
+import io.github.kafkatxn.internal.client.OutageExceptions;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,22 +27,22 @@ class SpringOutagesTest {
                 ? HttpClientErrorException.create(status, "", new HttpHeaders(), new byte[0], null)
                 : HttpServerErrorException.create(status, "", new HttpHeaders(), new byte[0], null);
 
-        assertThat(Outages.isOutage(thrown)).isEqualTo(outage);
+        assertThat(OutageExceptions.isOutage(thrown)).isEqualTo(outage);
     }
 
     @Test
     void timeoutsAndConnectionErrorsOfSpringDataAreOutages() {
-        assertThat(new QueryTimeoutException("Redis command timed out")).matches(Outages::isOutage);
-        assertThat(new CannotGetJdbcConnectionException("a subclass")).matches(Outages::isOutage);
+        assertThat(new QueryTimeoutException("Redis command timed out")).matches(OutageExceptions::isOutage);
+        assertThat(new CannotGetJdbcConnectionException("a subclass")).matches(OutageExceptions::isOutage);
     }
 
     @Test
     void anErrorThatARecordCausesIsNoOutage() {
         SQLException tooLarge = new SQLException("index row size exceeds the maximum", "54000");
 
-        assertThat(Outages.isOutage(new DataAccessResourceFailureException("insert", tooLarge)))
+        assertThat(OutageExceptions.isOutage(new DataAccessResourceFailureException("insert", tooLarge)))
                 .isFalse();
-        assertThat(Outages.isOutage(new OptimisticLockingFailureException("old version")))
+        assertThat(OutageExceptions.isOutage(new OptimisticLockingFailureException("old version")))
                 .isFalse();
     }
 }
