@@ -155,7 +155,10 @@ final class CommitLoop {
                     System.nanoTime() - begun > settings.transactionTimeout().toNanos() / 2;
             records = commits.take(batch);
         }
+        long flushStart = System.nanoTime();
         TxnError error = transaction.flush().error().orElse(null);
+        batch.flushedSlowly =
+                System.nanoTime() - flushStart > settings.callTimeout().toNanos() / 5;
         if (error == null) {
             batch.topics.forEach(topic -> lane.outputTopics.updatePartitionCount(topic, producer.partitionsFor(topic)));
         }

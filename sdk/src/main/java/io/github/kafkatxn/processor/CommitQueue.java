@@ -30,7 +30,7 @@ final class CommitQueue {
 
     /**
      * Maximum number of records in the first transaction after a failure without a clear cause. Each commit multiplies
-     * it by four.
+     * it by four, unless its flush was slow.
      */
     private static final int SMALL_TRANSACTION = 10;
 
@@ -366,7 +366,9 @@ final class CommitQueue {
     synchronized void committed(TransactionContents batch) {
         batch.offsets.forEach((queue, offset) -> queue.committed(batch.last.get(queue), offset));
         batch.records.forEach(record -> record.countOutputs(0));
-        maxTransaction = Math.min(maxRecords / 2, maxTransaction * 4);
+        if (!batch.flushedSlowly) {
+            maxTransaction = Math.min(maxRecords / 2, maxTransaction * 4);
+        }
         previousPending = false;
         notifyAll();
     }

@@ -7,6 +7,8 @@ import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,11 +24,14 @@ final class FailureBackoff {
     /** No call takes this long, so failures further apart belong to separate outages. */
     private static final Duration UNRELATED = Duration.ofMinutes(10);
 
+    private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
+
     private final Lane lane;
     private int failures;
     private long firstFailure;
     private long lastFailure;
     private String logged = "";
+    private long loggedAt;
 
     FailureBackoff(Lane lane) {
         this.lane = lane;
@@ -47,13 +52,9 @@ final class FailureBackoff {
     }
 
     private Duration nextBackoff(TxnError error) {
-        Throwable linkage = FailedRecordTracker.find(error.cause(), LinkageError.class::isInstance);
-        if (linkage != null) {
-            lane.stop(StopReason.of(
-                    Kind.CONFIGURATION,
-                    "A Kafka client cannot load a class or a native library: " + StopReason.withoutPeriod(linkage)
-                            + ". Check the class path. Compression also needs a writable java.io.tmpdir",
-                    error));
+        String problem = configurationProblem(error.cause());
+        if (problem != null) {
+            lane.stop(StopReason.of(Kind.CONFIGURATION, problem, error));
             return Duration.ZERO;
         }
         Duration pause = next();
@@ -61,12 +62,26 @@ final class FailureBackoff {
             lane.stop(StopReason.of(
                     Kind.GAVE_UP,
                     "The processor could not commit for longer than giveUpAfter=" + lane.settings.giveUpAfter + ": "
-                            + StopReason.withoutPeriod(error.cause())
+                            + StopReason.withoutPeriod(error.description())
                             + ". Check the brokers, then start the processor again",
                     error));
             return Duration.ZERO;
         }
         return pause;
+    }
+
+    /** {@return what a person must change, if an error only looks temporary; otherwise null} */
+    private @Nullable String configurationProblem(Throwable cause) {
+        if (cause instanceof GroupIdNotFoundException
+                && String.valueOf(cause.getMessage()).matches(".* is not a (share|consumer) group.*")) {
+            return "The group id " + lane.settings.groupId + " belongs to a group of another type. Use another group"
+                    + " id. The new group does not continue at the offsets of the old one";
+        }
+        Throwable linkage = FailedRecordTracker.find(cause, LinkageError.class::isInstance);
+        return linkage == null
+                ? null
+                : "A Kafka client cannot load a class or a native library: " + StopReason.withoutPeriod(linkage)
+                        + ". Check the class path. Compression also needs a writable java.io.tmpdir";
     }
 
     /**
@@ -95,7 +110,7 @@ final class FailureBackoff {
 
     private boolean waitAfter(TxnError error, Duration pause) throws InterruptedException {
         if (!lane.stop.isRequested()) {
-            if (isNew(error.cause().toString())) {
+            if (needsWarning(error.cause().toString())) {
                 LOG.warn("{}: trying again. Reason: {}", lane, error.description());
             } else {
                 LOG.debug("{}: trying again in {} ms. Reason: {}", lane, pause.toMillis(), error.description());
@@ -117,10 +132,11 @@ final class FailureBackoff {
         }
         if (!lane.stop.isRequested()) {
             LOG.warn(
-                    "{}: a transaction with {} input records was not committed; sending its outputs again in {} ms. "
-                            + "Reason: {}",
+                    "{}: a transaction with {} input records and outputs for {} was not committed;"
+                            + " sending its outputs again in {} ms. " + "Reason: {}",
                     lane,
                     batch.records.size(),
+                    batch.topics,
                     pause.toMillis(),
                     error.description());
         }
@@ -145,11 +161,14 @@ final class FailureBackoff {
         return failures == 0 ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - firstFailure);
     }
 
-    /** {@return whether this failure is another one than the last time, so that it belongs in the log} */
-    private synchronized boolean isNew(String failure) {
-        boolean other = !failure.equals(logged);
-        logged = failure;
-        return other;
+    /** {@return whether this failure belongs in the log: it differs from the last one, or that line is old} */
+    private synchronized boolean needsWarning(String failure) {
+        boolean needed = !failure.equals(logged) || System.nanoTime() - loggedAt > WARNING_INTERVAL.toNanos();
+        if (needed) {
+            logged = failure;
+            loggedAt = System.nanoTime();
+        }
+        return needed;
     }
 
     /** Resets the backoff, because the cluster works again. */

@@ -1,8 +1,10 @@
 package io.github.kafkatxn.processor;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -20,10 +22,16 @@ final class GroupLag {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
     private static final Duration INTERVAL = Duration.ofSeconds(2);
 
+    /** A change of the leader causes one or two failures. */
+    private static final int ROUNDS_BEFORE_WARNING = 3;
+
+    private static final int ROUNDS_BETWEEN_WARNINGS = 30;
+
     private final Lane lane;
     private final Map<TopicPartition, Long> ends = new HashMap<>();
     private Map<TopicPartition, CompletableFuture<Long>> requested = Map.of();
     private long next = System.nanoTime();
+    private int failedRounds;
 
     GroupLag(Lane lane) {
         this.lane = lane;
@@ -37,11 +45,22 @@ final class GroupLag {
         }
         next = now + INTERVAL.toNanos();
         ends.keySet().retainAll(partitions);
+        List<TopicPartition> failed = new ArrayList<>();
         requested.forEach((partition, end) -> {
-            if (!end.isCompletedExceptionally() && partitions.contains(partition)) {
+            if (partitions.contains(partition) && end.isCompletedExceptionally()) {
+                failed.add(partition);
+            } else if (partitions.contains(partition)) {
                 ends.put(partition, end.join());
             }
         });
+        failedRounds = failed.isEmpty() ? 0 : failedRounds + 1;
+        if (failedRounds % ROUNDS_BETWEEN_WARNINGS == ROUNDS_BEFORE_WARNING) {
+            LOG.warn(
+                    "{}: no broker has returned the end offsets of {}, so their lag is not up to date."
+                            + " Check that these partitions have a leader",
+                    lane,
+                    failed);
+        }
         long lag = lane.commits.lag(ends);
         lane.notifyListeners(listener -> listener.onLag(lane.number, lag));
         try {

@@ -1,6 +1,5 @@
 package io.github.kafkatxn.processor;
 
-import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.ErrorClassifier;
@@ -499,15 +498,6 @@ final class ShareInput implements Input {
         TxnError error = ErrorClassifier.classify(Operation.POLL, e, Condition.USABLE);
         if (error.category() == ErrorCategory.INVALID_CONFIGURATION) {
             lane.stop(StopReason.of(error));
-            return;
-        }
-        if (e instanceof GroupIdNotFoundException
-                && String.valueOf(e.getMessage()).contains("not a share group")) {
-            lane.stop(StopReason.of(
-                    Kind.CONFIGURATION,
-                    "The group id " + settings.groupId + " belongs to a group of another type. Use another group id."
-                            + " A share group does not continue at the offsets of a consumer group",
-                    error));
             return;
         }
         failing = true;

@@ -141,11 +141,18 @@ final class StartOffsets {
                     partition.topic(),
                     partition,
                     offset);
+        } else if (offset < search.before) {
+            LOG.warn(
+                    "{}: offset {} of {} is beyond its end; continuing at offset {}. Records may be processed again."
+                            + " Check for a reset of the offsets, or for an unclean leader election",
+                    lane,
+                    search.before,
+                    partition,
+                    offset);
         } else {
             LOG.warn(
                     "{}: offset {} of {} no longer exists; continuing at offset {}. Records may be "
-                            + "missing. If retention has deleted them, increase retention.ms or retention.bytes of"
-                            + " the topic. Otherwise check for an unclean leader election",
+                            + "missing. If retention has deleted them, increase retention.ms or retention.bytes of the topic",
                     lane,
                     search.before,
                     partition,

@@ -31,6 +31,11 @@ final class TransactionContents {
     /** Half of the transaction timeout has passed, so the transaction ends as soon as possible. */
     boolean isOld;
 
+    /**
+     * The last flush has used much of its time, for example because of a quota. A larger transaction could time out.
+     */
+    boolean flushedSlowly;
+
     /** The transaction accepts no more records. */
     boolean complete;
 

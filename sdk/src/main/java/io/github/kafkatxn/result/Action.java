@@ -12,8 +12,9 @@ public enum Action {
      * Abort the transaction, seek the partitions that are still assigned to their committed offsets, and continue with
      * the same producer. If a partition has no committed offset, seek to the first record that you have read from it.
      *
-     * <p>A share consumer must not poll yet, because the poll would send its acknowledgements outside of a transaction.
-     * Call {@code takeBack} if you have taken them. Then acknowledge each record with {@code RELEASE}, and poll.
+     * <p>A share consumer cannot seek. Process the same records in the next transaction, and do not poll before. If you
+     * have called {@code acknowledgementsForTransaction()}, call {@code takeBack} first. Release a record only if its
+     * lock has ended, because each delivery counts for {@code share.delivery.count.limit}.
      */
     ABORT_AND_REPLAY,
 

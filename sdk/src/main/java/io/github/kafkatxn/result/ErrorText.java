@@ -30,7 +30,7 @@ final class ErrorText {
                 text.append("abort the transaction, ")
                         .append(
                                 operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS
-                                        ? "call takeBack, acknowledge the records with RELEASE"
+                                        ? "call takeBack, process the same records again (release them if their locks have ended)"
                                         : "seek the assigned partitions to their committed offsets" + WITHOUT_OFFSET)
                         .append(", and continue with this producer.");
             case ABORT_AND_RESET_POSITIONS ->

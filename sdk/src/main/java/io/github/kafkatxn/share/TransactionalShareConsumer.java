@@ -40,8 +40,9 @@ import org.jspecify.annotations.Nullable;
  * Transaction<String, String> transaction = producer.beginTransaction().orElseThrow();
  * for (ConsumerRecord<String, String> record : records) {
  *     transaction.send(new ProducerRecord<>("out", record.key(), record.value()));
- *     consumer.acknowledge(record, AcknowledgeType.ACCEPT);
  * }
+ * // Acknowledge only here. After an exception above, close() would send the acknowledgements without the outputs.
+ * records.forEach(record -> consumer.acknowledge(record, AcknowledgeType.ACCEPT));
  * transaction.sendShareAcknowledgementsToTransaction(
  *         consumer.acknowledgementsForTransaction().orElseThrow(),
  *         consumer.shareGroupMetadata().orElseThrow()).orElseThrow();
@@ -55,8 +56,9 @@ import org.jspecify.annotations.Nullable;
  * except for {@link #wakeup()}. Acknowledge every record before the next poll. The methods throw the exceptions of
  * {@code KafkaShareConsumer}.
  *
- * <p>Call {@link #acknowledgementsForTransaction()} before the next poll, commit or close. These methods send all
- * acknowledgements that are still in the consumer, outside of any transaction, and you cannot undo that.
+ * <p><strong>Call {@link #acknowledgementsForTransaction()} directly after you have acknowledged the records.</strong>
+ * A poll, commit or close sends all acknowledgements that are still in the consumer, outside of any transaction, and
+ * you cannot undo that.
  *
  * <p>The broker applies the acknowledgements of a transaction only if the transaction is committed. After an abort, the
  * member usually still has the records, and their acquisition locks continue. Send the same
@@ -217,7 +219,7 @@ public final class TransactionalShareConsumer<K, V> implements AutoCloseable {
      * record to other members, and {@code RENEW} extends its lock. Does not block and does not check the locks. If a
      * lock has expired, the broker rejects the new acknowledgement.
      *
-     * @param acknowledgements acknowledgements of this consumer that were never sent, or whose transaction was aborted
+     * @param acknowledgements acknowledgements of this consumer that are not part of a committed transaction
      * @throws IllegalArgumentException if they are from another consumer
      * @throws IllegalStateException if this consumer already has the records
      */

@@ -3,6 +3,7 @@ package io.github.kafkatxn.processor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -58,6 +59,20 @@ class CommitQueueTest {
         lanes.set(1_000);
 
         assertThat(commits.fullPartitions(Duration.ZERO)).contains(empty, last);
+    }
+
+    @Test
+    void transactionsGrowOnlyAfterAFastFlush() {
+        TransactionContents batch = new TransactionContents();
+        commits.useSmallTransactions();
+
+        batch.flushedSlowly = true;
+        Collections.nCopies(10, batch).forEach(commits::committed);
+        assertThat(commits.usesSmallTransactions()).isTrue();
+
+        batch.flushedSlowly = false;
+        Collections.nCopies(10, batch).forEach(commits::committed);
+        assertThat(commits.usesSmallTransactions()).isFalse();
     }
 
     private PartitionQueue addRecordToEachPartition(int size) {

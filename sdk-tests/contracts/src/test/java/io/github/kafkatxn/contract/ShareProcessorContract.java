@@ -67,6 +67,19 @@ abstract class ShareProcessorContract extends ShareContract {
     }
 
     @Test
+    void theIdOfAShareGroupStopsAProcessorOfAConsumerGroup() {
+        Topics topics = shareTopics(1);
+        feed(topics, 0, 1);
+        startShare(topics, settings(topics), topics.copy());
+        awaitOutputs(topics);
+
+        var processor = start(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
+
+        eventually("the stop").until(() -> processor.stopReason().isPresent());
+        assertThat(processor.stopReason().orElseThrow()).asString().contains("CONFIGURATION", "Use another group id");
+    }
+
+    @Test
     void lanesShareOnePartition() {
         Topics topics = shareTopics(1);
         Set<Thread> threads = ConcurrentHashMap.newKeySet();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 @WithKafka(nodes = 3)
 class UnavailableLeaderTest {
     @Test
-    void aProcessorDoesNotFloodTheOtherBrokers(ReferenceCluster kafka) {
+    void aProcessorWarnsAndDoesNotFloodTheOtherBrokers(ReferenceCluster kafka) {
         kafka.createTopics("in:3");
         kafka.stopNode(2);
         FaultRule lookups = kafka.faults()
@@ -34,6 +34,8 @@ class UnavailableLeaderTest {
             processor.start();
             eventually("the warning")
                     .until(() -> !log.lines("could not fetch the start offsets").isEmpty());
+            eventually("the warning about the lag")
+                    .until(() -> !log.lines("their lag is not up to date").isEmpty());
         }
 
         assertThat(lookups.hits()).isLessThan(100);

@@ -219,6 +219,16 @@ class OnH2Test extends DatabaseContract {
     @Test
     @WithKafka(nodes = 3)
     void theTopicOfTheRelayHasThreeReplicas(ReferenceCluster kafka) throws Exception {
+        assertReplicasOfTheRelayTopic(kafka, 3);
+    }
+
+    @Test
+    @WithKafka(nodes = 4, properties = "default.replication.factor=4")
+    void theTopicOfTheRelayHasMoreReplicasIfThatIsTheDefault(ReferenceCluster kafka) throws Exception {
+        assertReplicasOfTheRelayTopic(kafka, 4);
+    }
+
+    private void assertReplicasOfTheRelayTopic(ReferenceCluster kafka, int expected) throws Exception {
         Outbox outbox = shop.outbox(shop.database);
         shop.send(outbox, List.of("a"));
         shop.valuesUntil(shop.payments, "a");
@@ -229,7 +239,7 @@ class OnH2Test extends DatabaseContract {
             assertThat(topics.values())
                     .flatMap(TopicDescription::partitions)
                     .flatMap(TopicPartitionInfo::replicas)
-                    .hasSize(3);
+                    .hasSize(expected);
         }
     }
 

@@ -298,7 +298,8 @@ public final class ReferenceCluster implements AutoCloseable {
 
     /**
      * Waits until a consumer group has committed offsets after all committed records of its topics, or a share group
-     * has acknowledged all of them. Throws an {@link AssertionError} after 60 seconds.
+     * has acknowledged or skipped all of them; see {@link #configureShareGroup}. Throws an {@link AssertionError} after
+     * 60 seconds.
      *
      * @param group the group id; the group may join later
      */

@@ -12,6 +12,7 @@ import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
@@ -43,12 +44,7 @@ record PositionTopic(String name, Map<String, Object> client) {
         Admin admin = Bootstrap.create(properties, () -> Admin.create(properties));
         try {
             if (!admin.listTopics().names().get().contains(name)) {
-                // With Kafka's default of one replica, each restart of that broker would stop the relay.
-                boolean replicated = admin.describeCluster().nodes().get().size() >= REPLICAS;
-                NewTopic topic = new NewTopic(
-                                name, Optional.of(1), replicated ? Optional.of(REPLICAS) : Optional.empty())
-                        .configs(Map.of(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_COMPACT));
-                admin.createTopics(Set.of(topic)).all().get();
+                create(admin);
                 return 0;
             }
             requireCompaction(admin);
@@ -65,6 +61,22 @@ record PositionTopic(String name, Map<String, Object> client) {
         } finally {
             admin.close(Duration.ZERO);
         }
+    }
+
+    /** With Kafka's default of one replica, each restart of that broker would stop the relay. */
+    private void create(Admin admin) throws InterruptedException, ExecutionException {
+        int usual = admin.createTopics(Set.of(topic(Optional.empty())), new CreateTopicsOptions().validateOnly(true))
+                .replicationFactor(name)
+                .get();
+        boolean more = usual < REPLICAS && admin.describeCluster().nodes().get().size() >= REPLICAS;
+        admin.createTopics(Set.of(topic(more ? Optional.of(REPLICAS) : Optional.empty())))
+                .all()
+                .get();
+    }
+
+    private NewTopic topic(Optional<Short> replicas) {
+        return new NewTopic(name, Optional.of(1), replicas)
+                .configs(Map.of(TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_COMPACT));
     }
 
     /** Without a leader, {@code listOffsets} sends thousands of metadata requests per second. */

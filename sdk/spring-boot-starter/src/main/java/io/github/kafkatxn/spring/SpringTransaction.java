@@ -101,7 +101,7 @@ final class SpringTransaction implements JdbcTransaction {
                             + " list that exception in noRollbackFor");
         }
         status.flush();
-        // An entity listener may have caught it.
+        // An entity listener may have caught the same exception during the flush.
         requireOwnTransactionIfSuspended();
         boolean more = !suspended && !hasCallbacks() && clearEntities();
         shared |= more;
