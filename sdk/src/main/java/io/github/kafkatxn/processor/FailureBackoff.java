@@ -25,6 +25,7 @@ final class FailureBackoff {
     private static final Duration UNRELATED = Duration.ofMinutes(10);
 
     private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration WRONG_TYPE_INTERVAL = Duration.ofSeconds(15);
 
     private final Lane lane;
     private int failures;
@@ -32,6 +33,7 @@ final class FailureBackoff {
     private long lastFailure;
     private String logged = "";
     private long loggedAt;
+    private long wrongTypeAt = System.nanoTime() - WRONG_TYPE_INTERVAL.toNanos();
 
     FailureBackoff(Lane lane) {
         this.lane = lane;
@@ -73,15 +75,23 @@ final class FailureBackoff {
     /** {@return what a person must change, if an error only looks temporary; otherwise null} */
     private @Nullable String configurationProblem(Throwable cause) {
         if (cause instanceof GroupIdNotFoundException
-                && String.valueOf(cause.getMessage()).matches(".* is not a (share|consumer) group.*")) {
+                && String.valueOf(cause.getMessage()).matches(".* is not a (share|consumer) group.*")
+                && isRepeatedWrongType()) {
             return "The group id " + lane.settings.groupId + " belongs to a group of another type. Use another group"
-                    + " id. The new group does not continue at the offsets of the old one";
+                    + " id. A group with another id does not continue at the offsets of this group";
         }
         Throwable linkage = FailedRecordTracker.find(cause, LinkageError.class::isInstance);
         return linkage == null
                 ? null
                 : "A Kafka client cannot load a class or a native library: " + StopReason.withoutPeriod(linkage)
                         + ". Check the class path. Compression also needs a writable java.io.tmpdir";
+    }
+
+    /** A broker also returns this error once if it has converted the group back to the classic protocol. */
+    private synchronized boolean isRepeatedWrongType() {
+        long before = wrongTypeAt;
+        wrongTypeAt = System.nanoTime();
+        return wrongTypeAt - before < WRONG_TYPE_INTERVAL.toNanos();
     }
 
     /**
@@ -132,11 +142,11 @@ final class FailureBackoff {
         }
         if (!lane.stop.isRequested()) {
             LOG.warn(
-                    "{}: a transaction with {} input records and outputs for {} was not committed;"
+                    "{}: a transaction with {} input records{} was not committed;"
                             + " sending its outputs again in {} ms. " + "Reason: {}",
                     lane,
                     batch.records.size(),
-                    batch.topics,
+                    batch.topics.isEmpty() ? "" : " and outputs for " + batch.topics,
                     pause.toMillis(),
                     error.description());
         }

@@ -143,7 +143,8 @@ final class StartOffsets {
                     offset);
         } else if (offset < search.before) {
             LOG.warn(
-                    "{}: offset {} of {} is beyond its end; continuing at offset {}. Records may be processed again."
+                    "{}: offset {} of {} no longer exists; continuing at offset {}. Records may be skipped"
+                            + " or processed again."
                             + " Check for a reset of the offsets, or for an unclean leader election",
                     lane,
                     search.before,

@@ -44,9 +44,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p><strong>After any failure the transaction can only be aborted</strong>, whether the serializer, the partitioner, a
  * broker, a callback or the offsets caused it. {@link #commit()} then returns the first failure instead of committing
- * only a part of the records. One failure leaves the transaction usable: the cluster does not support
- * {@link #sendShareAcknowledgementsToTransaction}. If an interceptor throws, Kafka only logs the exception and still
- * sends the record. If an interceptor returns null, the transaction fails.
+ * only a part of the records. There is one special case: if the cluster does not support
+ * {@link #sendShareAcknowledgementsToTransaction}, the transaction stays usable. If an interceptor throws, Kafka only
+ * logs the exception and still sends the record. If an interceptor returns null, the transaction fails.
  *
  * @param <K> key type
  * @param <V> value type

@@ -12,9 +12,10 @@ public enum Action {
      * Abort the transaction, seek the partitions that are still assigned to their committed offsets, and continue with
      * the same producer. If a partition has no committed offset, seek to the first record that you have read from it.
      *
-     * <p>A share consumer cannot seek. Process the same records in the next transaction, and do not poll before. If you
-     * have called {@code acknowledgementsForTransaction()}, call {@code takeBack} first. Release a record only if its
-     * lock has ended, because each delivery counts for {@code share.delivery.count.limit}.
+     * <p>A share consumer cannot seek. If you have called {@code acknowledgementsForTransaction()}, call
+     * {@code takeBack}. Then process the same records in the next transaction, before the next poll. After an
+     * {@code InvalidRecordStateException} their locks have ended: acknowledge them with {@code RELEASE}, and poll. Do
+     * not release them after other errors, because each delivery counts toward {@code share.delivery.count.limit}.
      */
     ABORT_AND_REPLAY,
 

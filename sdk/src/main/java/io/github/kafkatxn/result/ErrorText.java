@@ -1,6 +1,7 @@
 package io.github.kafkatxn.result;
 
 import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 
 /** Writes the message of an error: what failed, why, and the next step. */
@@ -26,13 +27,7 @@ final class ErrorText {
         text.append(" Next: ");
         switch (action) {
             case RETRY_CALL -> retry(text, operation, cause);
-            case ABORT_AND_REPLAY ->
-                text.append("abort the transaction, ")
-                        .append(
-                                operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS
-                                        ? "call takeBack, process the same records again (release them if their locks have ended)"
-                                        : "seek the assigned partitions to their committed offsets" + WITHOUT_OFFSET)
-                        .append(", and continue with this producer.");
+            case ABORT_AND_REPLAY -> replay(text, operation, cause);
             case ABORT_AND_RESET_POSITIONS ->
                 text.append("abort the transaction, drop the records that were read from the old topic, seek each")
                         .append(" assigned partition of the new topic to its committed offset (without one, to the")
@@ -70,6 +65,19 @@ final class ErrorText {
         if (text.charAt(text.length() - 1) != '.') {
             text.append('.');
         }
+    }
+
+    private static void replay(StringBuilder text, Operation operation, Throwable cause) {
+        text.append("abort the transaction, ");
+        if (cause instanceof InvalidRecordStateException) {
+            text.append("call takeBack, acknowledge the records with RELEASE");
+        } else if (operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS) {
+            text.append("call takeBack, process the same records again");
+        } else {
+            text.append("seek the assigned partitions to their committed offsets")
+                    .append(WITHOUT_OFFSET);
+        }
+        text.append(", and continue with this producer.");
     }
 
     private static void retry(StringBuilder text, Operation operation, Throwable cause) {

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * for (ConsumerRecord<String, String> record : records) {
  *     transaction.send(new ProducerRecord<>("out", record.key(), record.value()));
  * }
- * // Acknowledge only here. After an exception above, close() would send the acknowledgements without the outputs.
+ * // Acknowledge after the last send. Otherwise, if the loop throws, consumer.close() accepts records without outputs.
  * records.forEach(record -> consumer.acknowledge(record, AcknowledgeType.ACCEPT));
  * transaction.sendShareAcknowledgementsToTransaction(
  *         consumer.acknowledgementsForTransaction().orElseThrow(),
@@ -219,7 +219,8 @@ public final class TransactionalShareConsumer<K, V> implements AutoCloseable {
      * record to other members, and {@code RENEW} extends its lock. Does not block and does not check the locks. If a
      * lock has expired, the broker rejects the new acknowledgement.
      *
-     * @param acknowledgements acknowledgements of this consumer that are not part of a committed transaction
+     * @param acknowledgements acknowledgements of this consumer that no transaction contains, or whose transaction was
+     *     aborted
      * @throws IllegalArgumentException if they are from another consumer
      * @throws IllegalStateException if this consumer already has the records
      */

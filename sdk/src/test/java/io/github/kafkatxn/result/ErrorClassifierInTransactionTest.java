@@ -161,7 +161,7 @@ class ErrorClassifierInTransactionTest {
         Operation call = SEND_SHARE_ACKNOWLEDGEMENTS;
         return Stream.of(
                 row(call, Errors.INVALID_RECORD_STATE, USABLE, ABORTABLE, ABORT_AND_REPLAY)
-                        .withMessage("abort the transaction, call takeBack, process the same records again"),
+                        .withMessage("abort the transaction, call takeBack, acknowledge the records with RELEASE"),
                 row(call, Errors.STALE_MEMBER_EPOCH, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(call, Errors.UNKNOWN_MEMBER_ID, USABLE, APPLICATION_RECOVERABLE, ABORT_AND_REPLAY),
                 row(call, Errors.INVALID_PRODUCER_EPOCH, USABLE, APPLICATION_RECOVERABLE, RECREATE),

@@ -3,6 +3,8 @@ package io.github.kafkatxn.contract;
 import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
@@ -20,8 +22,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.clients.consumer.RangeAssignor;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.metrics.KafkaMetric;
 import org.apache.kafka.common.metrics.MetricsReporter;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -98,6 +102,27 @@ class LaneErrorsTest extends ProcessorContract {
 
         assertThat(reason.kind()).isEqualTo(Kind.CONFIGURATION);
         assertThat(reason.message()).contains("no libzstd", "java.io.tmpdir");
+    }
+
+    /** A broker returns this error after it has converted the group back to the classic protocol. */
+    @Test
+    void oneErrorAboutTheTypeOfTheGroupDoesNotStopTheProcessor() {
+        Topics topics = topics(1);
+        feedUniqueKeys(topics, 0, 1);
+        FaultRule converted = target.cluster()
+                .faults()
+                .on(ApiKey.CONSUMER_GROUP_HEARTBEAT)
+                .group(topics.group())
+                .once()
+                .changeAnswer(
+                        ConsumerGroupHeartbeatResponseData.class,
+                        answer -> answer.setErrorCode(Errors.GROUP_ID_NOT_FOUND.code())
+                                .setErrorMessage("Group " + topics.group() + " is not a consumer group."));
+
+        start(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
+
+        assertCopied(topics);
+        assertThat(converted.hits()).isOne();
     }
 
     /** Fails inside of poll. */
