@@ -66,18 +66,17 @@ final class InitDiagnosis {
                     return "No broker answers at bootstrap.servers=" + servers
                             + ". Check the addresses and the network.";
                 }
-                KafkaFuture<TransactionDescription> described = describe(admin, settings);
                 // The settings first, because the search for the coordinator can use up the time.
                 String decisive = settingsOf(admin, nodes, settings, deadline);
-                String coordinator = coordinator(settings, deadline);
-                TransactionDescription previous = get(described, deadline);
-                if (previous != null && isEnding(previous)) {
+                CoordinatorLookup.Result coordinator = coordinator(settings, deadline);
+                TransactionDescription previous = coordinator.found() ? ending(admin, settings, deadline) : null;
+                if (previous != null) {
                     return "The previous transaction of " + settings.transactionalId() + " is still in the state "
                             + previous.state() + ". Check the leaders and in-sync replicas of its partitions: "
                             + previous.topicPartitions() + ".";
                 }
                 return "Brokers answering: " + nodes.size() + "; coordinator of " + settings.transactionalId() + ": "
-                        + coordinator + "; " + decisive + ".";
+                        + coordinator.description() + "; " + decisive + ".";
             } finally {
                 admin.close(Duration.ZERO);
             }
@@ -91,11 +90,13 @@ final class InitDiagnosis {
      */
     static boolean waitsForMarkers(ProducerSettings settings) {
         Deadline deadline = Deadline.in(share(settings.callTimeout()));
+        if (!coordinator(settings, deadline).found()) {
+            return false;
+        }
         try {
             Admin admin = Admin.create(adminProperties(settings, deadline));
             try {
-                TransactionDescription previous = get(describe(admin, settings), deadline);
-                return previous != null && isEnding(previous);
+                return ending(admin, settings, deadline) != null;
             } finally {
                 admin.close(Duration.ZERO);
             }
@@ -104,24 +105,29 @@ final class InitDiagnosis {
         }
     }
 
-    private static KafkaFuture<TransactionDescription> describe(Admin admin, ProducerSettings settings) {
-        return admin.describeTransactions(List.of(settings.transactionalId())).description(settings.transactionalId());
-    }
-
-    private static boolean isEnding(TransactionDescription transaction) {
-        return transaction.state() == TransactionState.PREPARE_ABORT
-                || transaction.state() == TransactionState.PREPARE_COMMIT;
+    /**
+     * {@return the transaction of the id if it waits for markers; otherwise null} The id must have a coordinator,
+     * because the admin client repeats its lookup without a pause.
+     */
+    private static @Nullable TransactionDescription ending(Admin admin, ProducerSettings settings, Deadline deadline) {
+        String id = settings.transactionalId();
+        TransactionDescription transaction =
+                get(admin.describeTransactions(List.of(id)).description(id), deadline);
+        boolean ending = transaction != null
+                && (transaction.state() == TransactionState.PREPARE_ABORT
+                        || transaction.state() == TransactionState.PREPARE_COMMIT);
+        return ending ? transaction : null;
     }
 
     /**
      * Uses its own request, because an admin client would repeat it until a timeout and hide the error of the broker.
      */
-    private static String coordinator(ProducerSettings settings, Deadline deadline) {
+    private static CoordinatorLookup.Result coordinator(ProducerSettings settings, Deadline deadline) {
         try {
             return CoordinatorLookup.ofTransactionalId(
                     BrokerConnections.config(settings.properties()), settings.transactionalId(), deadline);
         } catch (KafkaException e) {
-            return "unknown (" + e.getMessage() + ")";
+            return new CoordinatorLookup.Result(false, "unknown (" + e.getMessage() + ")");
         }
     }
 

@@ -15,6 +15,14 @@ public final class CoordinatorLookup {
     private CoordinatorLookup() {}
 
     /**
+     * The result of a lookup.
+     *
+     * @param found whether the id has a coordinator now
+     * @param description the broker, or why there is none
+     */
+    public record Result(boolean found, String description) {}
+
+    /**
      * Describes the coordinator of a transactional id for an error message. Opens new connections and closes them
      * again.
      *
@@ -24,12 +32,14 @@ public final class CoordinatorLookup {
      * @return the broker, or the error code of the response
      * @throws RuntimeException if no broker answered
      */
-    public static String ofTransactionalId(AbstractConfig config, String transactionalId, Deadline deadline) {
+    public static Result ofTransactionalId(AbstractConfig config, String transactionalId, Deadline deadline) {
         BrokerConnections connections = BrokerConnections.open(config);
         try {
             Coordinator coordinator = find(connections, CoordinatorType.TRANSACTION, transactionalId, deadline);
             Errors error = Errors.forCode(coordinator.errorCode());
-            return error == Errors.NONE ? node(coordinator).toString() : error.name();
+            return error == Errors.NONE
+                    ? new Result(true, node(coordinator).toString())
+                    : new Result(false, error.name());
         } finally {
             connections.close(deadline);
         }
