@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -32,6 +33,7 @@ class ConsumeTransformProduceTest {
     private static final String GROUP = "payments";
 
     private final BlockingQueue<TxnError> failures = new LinkedBlockingQueue<>();
+    private final Semaphore askedWhetherRunning = new Semaphore(0);
     private volatile boolean running = true;
 
     @BeforeEach
@@ -98,7 +100,9 @@ class ConsumeTransformProduceTest {
                 kafka.faults().on(ApiKey.OFFSET_FETCH).everyTime().answerWith(Errors.COORDINATOR_LOAD_IN_PROGRESS);
         unavailable.countDown();
         loading.awaitHit();
-        sleep(4_000); // The outage lasts longer than default.api.timeout.ms.
+        // The loop now waits for the committed offsets. It asks whether to continue only after that call has timed out.
+        askedWhetherRunning.drainPermits();
+        assertThat(askedWhetherRunning.tryAcquire(60, TimeUnit.SECONDS)).isTrue();
         loading.remove();
 
         kafka.awaitLagZero(GROUP);
@@ -142,7 +146,10 @@ class ConsumeTransformProduceTest {
                         .transactionTimeout(Duration.ofSeconds(8))
                         .build(),
                 failures::add,
-                () -> running);
+                () -> {
+                    askedWhetherRunning.release();
+                    return running;
+                });
         Thread thread = new Thread(loop::run, name);
         thread.start();
         return thread;

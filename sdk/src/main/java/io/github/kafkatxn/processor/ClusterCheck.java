@@ -114,9 +114,8 @@ final class ClusterCheck {
         checkGroup();
         if (missing != null) {
             LOG.warn(
-                    "{}: the guarantee is at-least-once, because the cluster does not have {}. If an "
-                            + "acknowledgement fails, the outputs"
-                            + " of its record exist twice",
+                    "{}: the guarantee is at-least-once, because the cluster does not have {}. If an"
+                            + " acknowledgement fails, the outputs of its record exist twice",
                     settings.name,
                     missing);
         }
@@ -164,7 +163,7 @@ final class ClusterCheck {
         if (entry.name().equals(name) && value.equals(entry.value())) {
             LOG.warn(
                     "{}: the share group {} because of {}={}. Change it with kafka-configs.sh"
-                            + " --bootstrap-server HOST:PORT --alter --group {}" + " --add-config {}={}",
+                            + " --bootstrap-server HOST:PORT --alter --group {} --add-config {}={}",
                     settings.name,
                     consequence,
                     name,

@@ -24,15 +24,13 @@ final class FailureBackoff {
     /** No call takes this long, so failures further apart belong to separate outages. */
     private static final Duration UNRELATED = Duration.ofMinutes(10);
 
-    private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
     private static final Duration WRONG_TYPE_INTERVAL = Duration.ofSeconds(15);
 
     private final Lane lane;
+    private final WarningLimiter warnings = new WarningLimiter();
     private int failures;
     private long firstFailure;
     private long lastFailure;
-    private String logged = "";
-    private long loggedAt;
     private long wrongTypeAt = System.nanoTime() - WRONG_TYPE_INTERVAL.toNanos();
 
     FailureBackoff(Lane lane) {
@@ -120,7 +118,7 @@ final class FailureBackoff {
 
     private boolean waitAfter(TxnError error, Duration pause) throws InterruptedException {
         if (!lane.stop.isRequested()) {
-            if (needsWarning(error.cause().toString())) {
+            if (warnings.allows(error.cause().toString())) {
                 LOG.warn("{}: trying again. Reason: {}", lane, error.description());
             } else {
                 LOG.debug("{}: trying again in {} ms. Reason: {}", lane, pause.toMillis(), error.description());
@@ -143,7 +141,7 @@ final class FailureBackoff {
         if (!lane.stop.isRequested()) {
             LOG.warn(
                     "{}: a transaction with {} input records{} was not committed;"
-                            + " sending its outputs again in {} ms. " + "Reason: {}",
+                            + " sending its outputs again in {} ms. Reason: {}",
                     lane,
                     batch.records.size(),
                     batch.topics.isEmpty() ? "" : " and outputs for " + batch.topics,
@@ -171,19 +169,9 @@ final class FailureBackoff {
         return failures == 0 ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - firstFailure);
     }
 
-    /** {@return whether this failure belongs in the log: it differs from the last one, or that line is old} */
-    private synchronized boolean needsWarning(String failure) {
-        boolean needed = !failure.equals(logged) || System.nanoTime() - loggedAt > WARNING_INTERVAL.toNanos();
-        if (needed) {
-            logged = failure;
-            loggedAt = System.nanoTime();
-        }
-        return needed;
-    }
-
     /** Resets the backoff, because the cluster works again. */
     synchronized void succeeded() {
         failures = 0;
-        logged = "";
+        warnings.reset();
     }
 }

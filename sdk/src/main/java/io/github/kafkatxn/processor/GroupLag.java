@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.KafkaException;
@@ -25,10 +26,9 @@ final class GroupLag {
     /** A change of the leader causes one or two failures. */
     private static final int ROUNDS_BEFORE_WARNING = 3;
 
-    private static final int ROUNDS_BETWEEN_WARNINGS = 30;
-
     private final Lane lane;
     private final Map<TopicPartition, Long> ends = new HashMap<>();
+    private final WarningLimiter warnings = new WarningLimiter();
     private Map<TopicPartition, CompletableFuture<Long>> requested = Map.of();
     private long next = System.nanoTime();
     private int failedRounds;
@@ -54,7 +54,7 @@ final class GroupLag {
             }
         });
         failedRounds = failed.isEmpty() ? 0 : failedRounds + 1;
-        if (failedRounds % ROUNDS_BETWEEN_WARNINGS == ROUNDS_BEFORE_WARNING) {
+        if (failedRounds >= ROUNDS_BEFORE_WARNING && warnings.allows(Set.copyOf(failed))) {
             LOG.warn(
                     "{}: no broker has returned the end offsets of {}, so their lag is not up to date."
                             + " Check that these partitions have a leader",

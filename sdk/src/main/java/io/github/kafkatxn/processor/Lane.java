@@ -179,8 +179,8 @@ final class Lane {
         }
         if (commits.requestCommit(all)) {
             LOG.warn(
-                    "{}: could not commit all outputs within half of the shutdown timeout. Input records that stay uncommitted are processed"
-                            + " again after the next start",
+                    "{}: could not commit all outputs within half of the shutdown timeout. Input records that stay"
+                            + " uncommitted are processed again after the next start",
                     this);
         }
         for (TransformWorker worker : workers) {

@@ -3,6 +3,7 @@ package io.github.kafkatxn.processor;
 import io.github.kafkatxn.internal.client.Bootstrap;
 import io.github.kafkatxn.internal.client.ConfigVariables;
 import io.github.kafkatxn.internal.client.PropertyChecks;
+import io.github.kafkatxn.internal.client.Timeouts;
 import io.github.kafkatxn.producer.ProducerSettings;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -270,9 +271,7 @@ final class Settings {
         // Large batches reach the brokers while the transaction is still open.
         properties.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, 5);
         properties.putIfAbsent(ProducerConfig.BATCH_SIZE_CONFIG, 131_072);
-        if (!properties.containsKey(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG)) {
-            fitTimeouts(properties);
-        }
+        Timeouts.addShortTransactionTimeout(properties);
         String instance = builder.instance;
         if (instance != null) {
             notBlank("instance", instance);
@@ -289,36 +288,14 @@ final class Settings {
         return producer.build();
     }
 
-    /** Chooses a transaction timeout of 10 s, or a longer one if the timeouts of the application need it. */
-    private static void fitTimeouts(Map<String, Object> properties) {
-        long request = millis(properties, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
-                + millis(properties, ProducerConfig.LINGER_MS_CONFIG);
-        // Without a value, the delivery timeout is 7.5 s, and grows when CommitLoop doubles the transaction timeout.
-        if (request > 7_500) {
-            properties.putIfAbsent(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, Long.toString(request));
-        }
-        long delivery = millis(properties, ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG);
-        properties.put(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, Long.toString(Math.max(10_000, delivery)));
-    }
-
     /**
      * {@return half of the transaction timeout, but at least {@code max.block.ms}} So an unanswered call can be
      * repeated before the broker aborts the transaction.
      */
     private static Duration callTimeout(Map<String, Object> properties) {
-        long block = millis(properties, ProducerConfig.MAX_BLOCK_MS_CONFIG);
-        return Duration.ofMillis(Math.max(block, millis(properties, ProducerConfig.TRANSACTION_TIMEOUT_CONFIG) / 2));
-    }
-
-    private static long millis(Map<String, Object> properties, String name) {
-        String value = ConfigVariables.resolve(properties)
-                .getOrDefault(name, 1)
-                .toString()
-                .trim();
-        require(
-                value.matches("\\d{1,10}") && Long.parseLong(value) <= Integer.MAX_VALUE,
-                name + "=" + value + " must be from 0 to " + Integer.MAX_VALUE + " ms");
-        return Long.parseLong(value);
+        long block = Timeouts.millis(properties, ProducerConfig.MAX_BLOCK_MS_CONFIG);
+        return Duration.ofMillis(
+                Math.max(block, Timeouts.millis(properties, ProducerConfig.TRANSACTION_TIMEOUT_CONFIG) / 2));
     }
 
     private static Map<String, Object> consumerProperties(ProcessorBuilder<?> builder) {

@@ -22,7 +22,6 @@ import org.slf4j.LoggerFactory;
 final class StartOffsets {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
-    private static final Duration WARNING_INTERVAL = Duration.ofSeconds(10);
 
     /** Why a partition has no valid position. */
     enum Reason {
@@ -43,8 +42,8 @@ final class StartOffsets {
 
     private final Lane lane;
     private final Map<PartitionQueue, Search> searches = new HashMap<>();
+    private final WarningLimiter warnings = new WarningLimiter();
     private long noRequestBefore = System.nanoTime();
-    private long noWarningBefore = System.nanoTime();
 
     StartOffsets(Lane lane) {
         this.lane = lane;
@@ -103,8 +102,7 @@ final class StartOffsets {
         if (cause instanceof AuthenticationException || cause instanceof AuthorizationException) {
             throw (KafkaException) cause;
         }
-        if (System.nanoTime() - noWarningBefore >= 0) {
-            noWarningBefore = System.nanoTime() + WARNING_INTERVAL.toNanos();
+        if (warnings.allows(cause.getClass())) {
             LOG.warn(
                     "{}: could not fetch the start offsets of {}; trying again. The other partitions continue. Reason: {}",
                     lane,
@@ -143,9 +141,8 @@ final class StartOffsets {
                     offset);
         } else if (offset < search.before) {
             LOG.warn(
-                    "{}: offset {} of {} no longer exists; continuing at offset {}. Records may be skipped"
-                            + " or processed again."
-                            + " Check for a reset of the offsets, or for an unclean leader election",
+                    "{}: offset {} of {} no longer exists; continuing at offset {}. Records may be skipped or"
+                            + " processed again. Check for a reset of the offsets, or for an unclean leader election",
                     lane,
                     search.before,
                     partition,

@@ -34,7 +34,16 @@ final class InitDiagnosis {
     private static final String REPLICATION = "transaction.state.log.replication.factor";
     private static final String IN_SYNC = "transaction.state.log.min.isr";
 
-    private InitDiagnosis() {}
+    /** The reason, as sentences for an error message. */
+    final String text;
+
+    /** The coordinator has decided the previous transaction of the id, but has not written all its markers. */
+    final boolean waitsForMarkers;
+
+    private InitDiagnosis(String text, boolean waitsForMarkers) {
+        this.text = text;
+        this.waitsForMarkers = waitsForMarkers;
+    }
 
     /** {@return the part of the call timeout that is reserved for this diagnosis} */
     static Duration share(Duration callTimeout) {
@@ -42,7 +51,7 @@ final class InitDiagnosis {
         return quarter.compareTo(LIMIT) < 0 ? quarter : LIMIT;
     }
 
-    static String of(ProducerSettings settings, Deadline call) {
+    static InitDiagnosis of(ProducerSettings settings, Deadline call) {
         // With the interrupt flag set, every wait would end immediately.
         boolean interrupted = Thread.interrupted();
         try {
@@ -54,55 +63,49 @@ final class InitDiagnosis {
         }
     }
 
-    private static String ask(ProducerSettings settings, Deadline call) {
+    private static InitDiagnosis ask(ProducerSettings settings, Deadline call) {
         Object servers = settings.properties().get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
-        Duration left = call.remaining();
-        Deadline deadline = Deadline.in(left.compareTo(LIMIT) < 0 ? left : LIMIT);
+        Deadline deadline = call.within(LIMIT);
         try {
             Admin admin = Admin.create(adminProperties(settings, deadline));
             try {
                 Collection<Node> nodes = get(admin.describeCluster().nodes(), deadline);
-                if (nodes == null || nodes.isEmpty()) {
-                    return "No broker answers at bootstrap.servers=" + servers
-                            + ". Check the addresses and the network.";
+                if (nodes != null && !nodes.isEmpty()) {
+                    return askBrokers(admin, nodes, settings, deadline);
                 }
-                // The settings first, because the search for the coordinator can use up the time.
-                String decisive = settingsOf(admin, nodes, settings, deadline);
-                CoordinatorLookup.Result coordinator = coordinator(settings, deadline);
-                TransactionDescription previous = coordinator.found() ? ending(admin, settings, deadline) : null;
-                if (previous != null) {
-                    return "The previous transaction of " + settings.transactionalId() + " is still in the state "
-                            + previous.state() + ". Check the leaders and in-sync replicas of its partitions: "
-                            + previous.topicPartitions() + ".";
-                }
-                return "Brokers answering: " + nodes.size() + "; coordinator of " + settings.transactionalId() + ": "
-                        + coordinator.description() + "; " + decisive + ".";
+                return new InitDiagnosis(
+                        "No broker answers at bootstrap.servers=" + servers + ". Check the addresses and the network.",
+                        false);
             } finally {
                 admin.close(Duration.ZERO);
             }
         } catch (KafkaException e) {
-            return "Could not connect to the brokers at bootstrap.servers=" + servers + ": " + e.getMessage() + ".";
+            return new InitDiagnosis(
+                    "Could not connect to the brokers at bootstrap.servers=" + servers + ": " + e.getMessage() + ".",
+                    false);
         }
     }
 
-    /**
-     * {@return whether the coordinator has decided the previous transaction of the id, but not written all its markers}
-     */
-    static boolean waitsForMarkers(ProducerSettings settings) {
-        Deadline deadline = Deadline.in(share(settings.callTimeout()));
-        if (!coordinator(settings, deadline).found()) {
-            return false;
+    private static InitDiagnosis askBrokers(
+            Admin admin, Collection<Node> nodes, ProducerSettings settings, Deadline deadline) {
+        // Both questions run at the same time, because each of them can use up the time.
+        ConfigResource broker = new ConfigResource(
+                ConfigResource.Type.BROKER, nodes.iterator().next().idString());
+        KafkaFuture<Config> config =
+                admin.describeConfigs(List.of(broker)).all().thenApply(all -> all.get(broker));
+        CoordinatorLookup.Result coordinator = coordinator(settings, deadline);
+        TransactionDescription previous = coordinator.found() ? ending(admin, settings, deadline) : null;
+        if (previous != null) {
+            return new InitDiagnosis(
+                    "The previous transaction of " + settings.transactionalId() + " is still in the state "
+                            + previous.state() + ". Check the leaders and in-sync replicas of its partitions: "
+                            + previous.topicPartitions() + ".",
+                    true);
         }
-        try {
-            Admin admin = Admin.create(adminProperties(settings, deadline));
-            try {
-                return ending(admin, settings, deadline) != null;
-            } finally {
-                admin.close(Duration.ZERO);
-            }
-        } catch (KafkaException e) {
-            return false;
-        }
+        return new InitDiagnosis(
+                "Brokers answering: " + nodes.size() + "; coordinator of " + settings.transactionalId() + ": "
+                        + coordinator.description() + "; " + describe(get(config, deadline), settings) + ".",
+                false);
     }
 
     /**
@@ -131,15 +134,9 @@ final class InitDiagnosis {
         }
     }
 
-    private static String settingsOf(
-            Admin admin, Collection<Node> nodes, ProducerSettings settings, Deadline deadline) {
-        ConfigResource broker = new ConfigResource(
-                ConfigResource.Type.BROKER, nodes.iterator().next().idString());
-        Map<ConfigResource, Config> configs =
-                get(admin.describeConfigs(List.of(broker)).all(), deadline);
+    private static String describe(@Nullable Config config, ProducerSettings settings) {
         String timeout =
                 "transaction.timeout.ms=" + settings.transactionTimeout().toMillis();
-        Config config = configs == null ? null : configs.get(broker);
         if (config == null) {
             return timeout + " must be at most the broker's " + MAX_TIMEOUT + ", and the transaction coordinator of "
                     + settings.transactionalId() + " must be available";

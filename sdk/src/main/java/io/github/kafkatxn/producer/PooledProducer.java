@@ -72,7 +72,7 @@ final class PooledProducer extends Thread {
     private void connectAndCommit() {
         TxnError error = producer.init().error().orElse(null);
         for (int calls = 1; error != null && error.action() == Action.RETRY_CALL && calls < INITS_PER_CLIENT; calls++) {
-            if (InitDiagnosis.waitsForMarkers(settings)) {
+            if (producer.waitsForMarkers) {
                 replaceId(error);
                 return;
             }
@@ -195,8 +195,7 @@ final class PooledProducer extends Thread {
             return false;
         }
         boolean inDoubt = false;
-        if (failure == null
-                && batch.startCommit(new ListenerNotifier(settings.transactionalId(), settings.listeners()))) {
+        if (failure == null && batch.startCommit(producer.listeners)) {
             failure = commitUntilDeadline(transaction, batch);
             if (failure == null) {
                 lastDuration = Duration.ofNanos(System.nanoTime() - start);

@@ -2,6 +2,7 @@ package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.ClientVersion;
 import io.github.kafkatxn.internal.client.ConfigVariables;
+import io.github.kafkatxn.internal.client.Timeouts;
 import io.github.resilience4j.core.IntervalFunction;
 import io.github.resilience4j.retry.RetryConfig;
 import java.time.Duration;
@@ -38,23 +39,29 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProducerSettings {
 
+    private static final Duration DEFAULT_CALL_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POOL_CALL_TIMEOUT = Duration.ofSeconds(5);
 
     private final String transactionalId;
     private final Map<String, Object> given;
     private final Map<String, Object> properties;
     private final Duration transactionTimeout;
+    private final @Nullable Duration givenCallTimeout;
     private final Duration callTimeout;
     private final Duration closeTimeout;
     private final RetryConfig retry;
     private final List<TransactionListener> listeners;
 
-    private ProducerSettings(Builder builder, String transactionalId, Map<String, Object> properties) {
+    private ProducerSettings(Builder builder, String transactionalId) {
+        Map<String, Object> resolved = ConfigVariables.resolve(builder.properties);
+        long block = Timeouts.millis(resolved, ProducerConfig.MAX_BLOCK_MS_CONFIG);
+        this.givenCallTimeout = builder.callTimeout;
+        this.callTimeout = Objects.requireNonNullElse(
+                givenCallTimeout, Duration.ofMillis(Math.max(block, DEFAULT_CALL_TIMEOUT.toMillis())));
         this.transactionalId = transactionalId;
         this.given = Map.copyOf(builder.properties);
-        this.properties = Map.copyOf(properties);
-        this.transactionTimeout = ProducerProperties.check(properties, builder.callTimeout);
-        this.callTimeout = builder.callTimeout;
+        this.properties = Map.copyOf(ProducerProperties.effective(resolved, transactionalId, callTimeout));
+        this.transactionTimeout = ProducerProperties.check(properties, callTimeout);
         this.closeTimeout = builder.closeTimeout;
         this.retry = builder.retry;
         this.listeners = List.copyOf(builder.listeners);
@@ -70,7 +77,7 @@ public final class ProducerSettings {
         Builder builder = new Builder();
         builder.properties.putAll(given);
         builder.transactionalId = transactionalId;
-        builder.callTimeout = callTimeout;
+        builder.callTimeout = givenCallTimeout;
         builder.closeTimeout = closeTimeout;
         builder.retry = retry;
         builder.listeners.addAll(listeners);
@@ -79,8 +86,7 @@ public final class ProducerSettings {
 
     /**
      * {@return the settings of one producer of a pool} After a restart, a pool uses new transactional ids. So only the
-     * transaction timeout ends the transactions of a crashed instance. It is 10 s, unless the application has set this
-     * timeout, or other timeouts that need more time.
+     * transaction timeout ends the transactions of a crashed instance. That timeout is therefore short.
      */
     ProducerSettings forPool(String instance, int number) {
         Builder own = toBuilder().transactionalId(instance + "/" + number);
@@ -97,15 +103,8 @@ public final class ProducerSettings {
             // A batch for a missing topic must not keep a producer busy for long.
             own.property(ProducerConfig.MAX_BLOCK_MS_CONFIG, Math.min(2_000, callTimeout.toMillis()));
         }
-        ProducerSettings unchanged = own.build();
-        try {
-            return given.containsKey(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG)
-                    ? unchanged
-                    : own.transactionTimeout(Duration.ofSeconds(10)).build();
-        } catch (IllegalArgumentException e) {
-            // The other timeouts of the application do not fit into 10 s.
-            return unchanged;
-        }
+        Timeouts.addShortTransactionTimeout(own.properties);
+        return own.build();
     }
 
     /** {@return the transactional id} */
@@ -153,7 +152,7 @@ public final class ProducerSettings {
         private final Map<String, Object> properties = new LinkedHashMap<>();
         private final List<TransactionListener> listeners = new ArrayList<>();
         private @Nullable String transactionalId;
-        private Duration callTimeout = Duration.ofSeconds(30);
+        private @Nullable Duration callTimeout;
         private Duration closeTimeout = Duration.ofSeconds(10);
         private RetryConfig retry = RetryConfig.custom()
                 .maxAttempts(100)
@@ -200,7 +199,7 @@ public final class ProducerSettings {
 
         /**
          * How long init, sendOffsetsToTransaction, commit and abort may take, repetitions included; at least
-         * {@code max.block.ms}. Default 30 s.
+         * {@code max.block.ms}. Default 30 s, or {@code max.block.ms} if that is longer.
          *
          * @param timeout at least 1 ms
          * @return this
@@ -290,8 +289,7 @@ public final class ProducerSettings {
                 throw new IllegalArgumentException("transactional.id is missing: it must be unique among running"
                         + " producers and stay the same after a restart");
             }
-            Map<String, Object> resolved = ConfigVariables.resolve(properties);
-            return new ProducerSettings(this, id, ProducerProperties.effective(resolved, id, callTimeout));
+            return new ProducerSettings(this, id);
         }
     }
 }

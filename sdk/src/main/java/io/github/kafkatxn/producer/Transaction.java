@@ -21,6 +21,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Callback;
@@ -349,11 +350,18 @@ public final class Transaction<K, V> {
         return flushed || failure.get() != null ? failure.get() : notDelivered(late, endOfTurn);
     }
 
-    /** Without the wrapper, the action would be to replay the record, and the partitioner would fail again. */
+    /**
+     * Wraps an exception of the partitioner. Without the wrapper, the action would be to replay the record, and the
+     * partitioner would fail again.
+     */
     private Throwable ofPartitioner(Throwable thrown) {
-        boolean fromApplication = thrown instanceof Exception
-                && !(thrown instanceof KafkaException || thrown instanceof IllegalStateException);
-        return fromApplication && core.settings.properties().containsKey(ProducerConfig.PARTITIONER_CLASS_CONFIG)
+        StackTraceElement[] calls = thrown.getStackTrace();
+        // The JVM omits the stack trace if compiled code throws the same exception often.
+        boolean fromPartitioner = core.settings.properties().containsKey(ProducerConfig.PARTITIONER_CLASS_CONFIG)
+                && (calls.length == 0
+                        || Stream.of(calls)
+                                .anyMatch(call -> call.getMethodName().equals("partition")));
+        return fromPartitioner && thrown instanceof Exception && !(thrown instanceof KafkaException)
                 ? new SerializationException("the partitioner cannot choose a partition for a record", thrown)
                 : thrown;
     }

@@ -106,7 +106,7 @@ public final class TransactionPool<K, V> implements AutoCloseable {
      * Starts a pool. Its producers connect in the background, and try again until they succeed.
      *
      * <p>The transaction timeout is 10 s, unless you set {@code transaction.timeout.ms}. If your
-     * {@code delivery.timeout.ms}, {@code request.timeout.ms} or {@code linger.ms} needs more time, it is 40 s.
+     * {@code delivery.timeout.ms}, {@code request.timeout.ms} or {@code linger.ms} needs more time, it is longer.
      *
      * @param settings for all producers. The pool adds a suffix to the transactional id, so its ACL must have the
      *     pattern type {@code PREFIXED}. {@code partitioner.class} is not supported. Interceptors receive serialized

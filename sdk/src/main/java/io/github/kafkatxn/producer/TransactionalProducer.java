@@ -58,9 +58,12 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
     private final ProducerSettings settings;
     private final Supplier<? extends Serializer<? super K>> keySerializer;
     private final Supplier<? extends Serializer<? super V>> valueSerializer;
-    private final ListenerNotifier listeners;
+    final ListenerNotifier listeners;
     private volatile @Nullable ProducerCore<K, V> core;
     private volatile boolean closed;
+
+    /** The last {@link #init()} has failed because the previous transaction of the id waits for its markers. */
+    boolean waitsForMarkers;
 
     private TransactionalProducer(
             ProducerSettings settings,
@@ -340,10 +343,12 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
             current.moveTo(ProducerState.DEAD);
         }
         boolean unclear = failure instanceof TimeoutException || ProducerCore.isPlainKafkaException(failure);
-        return TxnResult.failure(
-                unclear && current.state() != ProducerState.CLOSED
-                        ? error.withDetail(InitDiagnosis.of(settings, deadline))
-                        : error);
+        if (unclear && current.state() != ProducerState.CLOSED) {
+            InitDiagnosis diagnosis = InitDiagnosis.of(settings, deadline);
+            waitsForMarkers = diagnosis.waitsForMarkers;
+            error = error.withDetail(diagnosis.text);
+        }
+        return TxnResult.failure(error);
     }
 
     private static boolean isServerError(RuntimeException failure) {

@@ -75,6 +75,14 @@ class ProducerSettingsTest {
     }
 
     @Test
+    void theDefaultCallTimeoutGrowsWithMaxBlock() {
+        ProducerSettings settings =
+                valid().build().toBuilder().property("max.block.ms", "60000").build();
+
+        assertThat(settings.callTimeout()).isEqualTo(Duration.ofMinutes(1));
+    }
+
+    @Test
     void givenPropertiesReplaceTheDefaults() {
         assertThat(valid().property("linger.ms", 7)
                         .property("compression.type", "lz4")
@@ -158,7 +166,11 @@ class ProducerSettingsTest {
                         b -> b.property("linger.ms", 20_000),
                         "linger.ms=20000 plus request.timeout.ms=15000",
                         "at most delivery.timeout.ms=30000"),
-                invalid(b -> b.property("max.block.ms", 30_001), "max.block.ms=30001", "from 1 to", "30000 ms"),
+                invalid(
+                        b -> b.callTimeout(Duration.ofSeconds(30)).property("max.block.ms", 30_001),
+                        "max.block.ms=30001",
+                        "from 1 to",
+                        "30000 ms"),
                 invalid(b -> b.property("max.block.ms", 0), "max.block.ms=0", "from 1 to"),
                 invalid(b -> b.property("retries", 0), "retries=0", "delivery.timeout.ms"),
                 invalid(

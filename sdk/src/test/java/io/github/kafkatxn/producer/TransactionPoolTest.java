@@ -117,7 +117,7 @@ class TransactionPoolTest {
         assertThat(lingering.forPool("pool/x", 3).transactionTimeout()).isEqualTo(Duration.ofSeconds(10));
         ProducerSettings own =
                 SETTINGS.toBuilder().property("delivery.timeout.ms", 20_000).build();
-        assertThat(own.forPool("pool/x", 3).transactionTimeout()).isEqualTo(own.transactionTimeout());
+        assertThat(own.forPool("pool/x", 3).transactionTimeout()).isEqualTo(Duration.ofSeconds(20));
     }
 
     private static TransactionPool<String, String> start(ProducerSettings settings, int producers) {

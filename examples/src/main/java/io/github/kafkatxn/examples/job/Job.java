@@ -186,7 +186,7 @@ public final class Job {
         }
         if (recordsPerSecond > 0) {
             out.println("full speed: " + recordsPerSecond
-                    + " records/s; producer, brokers, instances and consumer share" + " this machine");
+                    + " records/s; producer, brokers, instances and consumer share this machine");
         }
         out.print(verdict.details());
         out.println(verdict.line());

@@ -45,9 +45,7 @@ class OutputTopicsTest {
                             outputs.send(OUT, "k", null);
                         })
                         .build()) {
-            admin.createTopics(List.of(new NewTopic("out", 1, (short) 1).configs(Map.of("max.message.bytes", "5000"))))
-                    .all()
-                    .get();
+            createOutputTopic(admin, "max.message.bytes", "5000");
             // These records need more than the few small transactions that follow a failure.
             Collections.nCopies(1_500, "backlog").forEach(value -> kafka.produce("in", null, value));
             List.of("large", "last").forEach(value -> kafka.produce("in", null, value));
@@ -79,9 +77,7 @@ class OutputTopicsTest {
                         .maxAttempts(1)
                         .on(IN, (input, outputs) -> outputs.send(OUT, null, input.value()))
                         .build()) {
-            admin.createTopics(List.of(new NewTopic("out", 1, (short) 1).configs(Map.of("cleanup.policy", "compact"))))
-                    .all()
-                    .get();
+            createOutputTopic(admin, "cleanup.policy", "compact");
             Collections.nCopies(200, "no key").forEach(value -> kafka.produce("in", null, value));
             FaultRule described =
                     kafka.faults().on(ApiKey.DESCRIBE_CONFIGS).everyTime().delayAnswer(Duration.ofMillis(1));
@@ -139,6 +135,12 @@ class OutputTopicsTest {
 
     private static ProcessorBuilder<ExactlyOnceProcessor> builder(ReferenceCluster kafka) {
         return ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g");
+    }
+
+    private static void createOutputTopic(Admin admin, String property, String value) throws Exception {
+        admin.createTopics(List.of(new NewTopic("out", 1, (short) 1).configs(Map.of(property, value))))
+                .all()
+                .get();
     }
 
     private static Admin admin(ReferenceCluster kafka) {

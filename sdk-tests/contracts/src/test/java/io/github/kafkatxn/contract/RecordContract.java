@@ -164,8 +164,19 @@ abstract class RecordContract extends ProducerContract {
 
         TxnError error = assertFailsTheTransaction(producer, topic("out"), bad);
 
-        assertThat(error.action()).isEqualTo(Action.STOP);
+        assertRecordIsAtFault(error);
         assertCanCommit(producer);
+    }
+
+    @Test
+    void theErrorOfAnInterceptorDoesNotNameThePartitioner() {
+        TransactionalProducer<String, String> producer = ready(settings()
+                .property(ProducerConfig.PARTITIONER_CLASS_CONFIG, FailingPartitioner.class)
+                .property(ProducerConfig.INTERCEPTOR_CLASSES_CONFIG, NullInterceptor.class.getName()));
+
+        TxnError error = assertFailsTheTransaction(producer, topic("out"), "lost");
+
+        assertThat(error.message()).doesNotContain("partitioner");
     }
 
     /**

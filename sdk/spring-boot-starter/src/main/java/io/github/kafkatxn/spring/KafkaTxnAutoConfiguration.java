@@ -4,11 +4,9 @@ import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionPool;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.producer.ProducerConfig;
-import org.apache.kafka.common.config.ConfigDef;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -41,7 +39,6 @@ import org.springframework.core.env.Environment;
 @EnableConfigurationProperties({KafkaTxnProperties.class, LifecycleProperties.class})
 public final class KafkaTxnAutoConfiguration {
     private static final String POOL = "transactionPool";
-    private static final long DEFAULT_CALL_MILLIS = 30_000;
 
     KafkaTxnAutoConfiguration() {}
 
@@ -121,12 +118,6 @@ public final class KafkaTxnAutoConfiguration {
                 clients.producerWithoutPartitioner(POOL, "kafka-txn.pool", pool.producerProperties());
         ProducerSettings.Builder settings =
                 ProducerSettings.builder().transactionalId(id).properties(producer);
-        // The call timeout has no property, and must not be below max.block.ms.
-        String block = ProducerConfig.MAX_BLOCK_MS_CONFIG;
-        if (ConfigDef.parseType(block, producer.get(block), ConfigDef.Type.LONG) instanceof Long millis
-                && millis > DEFAULT_CALL_MILLIS) {
-            settings.callTimeout(Duration.ofMillis(millis));
-        }
         instrumentation.addTo(POOL, settings);
         return TransactionPool.start(
                 settings.build(),

@@ -1,0 +1,48 @@
+package io.github.kafkatxn.internal.client;
+
+import java.util.Map;
+import org.apache.kafka.clients.producer.ProducerConfig;
+
+/** Reads and completes the timeouts that an application has set for the producers of a processor or a pool. */
+public final class Timeouts {
+    private Timeouts() {}
+
+    /**
+     * Sets a transaction timeout of 10 s, or a longer one if the other timeouts need it. After a crash, consumers of
+     * the outputs wait this long. Keeps a transaction timeout that the application has set.
+     *
+     * @param properties the properties of the application
+     */
+    public static void addShortTransactionTimeout(Map<String, Object> properties) {
+        if (properties.containsKey(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG)) {
+            return;
+        }
+        long request = millis(properties, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
+                + millis(properties, ProducerConfig.LINGER_MS_CONFIG);
+        // Without a value, the delivery timeout is 7.5 s, and grows if a processor doubles the transaction timeout.
+        if (request > 7_500) {
+            properties.putIfAbsent(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, Long.toString(request));
+        }
+        long delivery = millis(properties, ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG);
+        properties.put(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, Long.toString(Math.max(10_000, delivery)));
+    }
+
+    /**
+     * Reads a timeout.
+     *
+     * @param properties the properties of the application; their values can be variables
+     * @param name the name of the timeout
+     * @return its value in milliseconds, or 1 if it is not set
+     * @throws IllegalArgumentException if the value is not a number from 0 to {@link Integer#MAX_VALUE}
+     */
+    public static long millis(Map<String, Object> properties, String name) {
+        String value = ConfigVariables.resolve(properties)
+                .getOrDefault(name, 1)
+                .toString()
+                .trim();
+        if (!value.matches("\\d{1,10}") || Long.parseLong(value) > Integer.MAX_VALUE) {
+            throw new IllegalArgumentException(name + "=" + value + " must be from 0 to " + Integer.MAX_VALUE + " ms");
+        }
+        return Long.parseLong(value);
+    }
+}
