@@ -168,6 +168,9 @@ final class FailedRecordTracker {
                 each.transformed = false;
             });
             record.batch = null;
+            // The record can become part of another batch, in which only the last record has outputs.
+            record.outputs = List.of();
+            record.countOutputs(0);
             transforms.putBack(batch);
             return;
         }

@@ -235,6 +235,9 @@ public final class ProcessorBuilder<P extends Processor> {
      * How long one call of a transform may take, default 5 minutes. After that the processor interrupts it, and the
      * attempt has failed. Neither {@code max.poll.interval.ms} nor the transaction timeout limits a transform.
      *
+     * <p>Keep it above the timeouts of the clients that your transform calls. Otherwise the processor does not detect
+     * the outage of a system that stops answering, and good records become dead letters.
+     *
      * @param timeout at least 1 ms
      * @return this
      */

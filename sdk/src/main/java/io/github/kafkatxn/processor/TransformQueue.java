@@ -45,6 +45,9 @@ final class TransformQueue {
         @Nullable
         BufferedRecord blockedBy;
 
+        /** An outage has blocked a batch transform. It explains the failure of a batch better than a bad record. */
+        boolean batchOutage;
+
         @Nullable
         BufferedRecord peek() {
             return older.isEmpty() ? records.peek() : older.peek();
@@ -226,7 +229,7 @@ final class TransformQueue {
             boolean tooManyOutputs = shareGroup
                     ? commits.hasManyOutputs()
                     : commits.hasTooManyOutputs(next.queue) && !next.queue.isNext(next);
-            if (tooManyOutputs || (!taken.isEmpty() && isForBatch(taken.get(0)) != isForBatch(next))) {
+            if (tooManyOutputs || (!taken.isEmpty() && !canFollow(taken.get(taken.size() - 1), next))) {
                 return;
             }
             partition.removeFirst();
@@ -288,6 +291,9 @@ final class TransformQueue {
                 noRetryBefore = now + (now - record.startedAt) / parallelism;
             }
             block(record, outage);
+            if (outage && record.queue.route.batchTransform() != null) {
+                partition(record).batchOutage = true;
+            }
             retries.add(record);
             updateNextRetry();
             signal(1);
@@ -370,6 +376,10 @@ final class TransformQueue {
         Partition partition = partitions.get(record.queue);
         if (partition != null && partition.blockedBy == record) {
             partition.blockedBy = null;
+            if (partition.batchOutage) {
+                partition.batchOutage = false;
+                partition.older.forEach(waiting -> waiting.alone = false);
+            }
             signal(partition.older.size() + partition.records.size());
         }
         Object key = orderKey(record);
@@ -386,6 +396,11 @@ final class TransformQueue {
             keys.remove(key);
             putBackOlder(sameKey);
         }
+    }
+
+    /** {@return whether a worker can take both records together} A batch has no gaps, because it commits as a whole. */
+    private static boolean canFollow(BufferedRecord last, BufferedRecord next) {
+        return isForBatch(last) ? isForBatch(next) && next.number == last.number + 1 : !isForBatch(next);
     }
 
     private static boolean isForBatch(BufferedRecord record) {
