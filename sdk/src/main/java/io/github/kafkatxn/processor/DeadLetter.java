@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.client.RecordData;
 import io.github.kafkatxn.internal.client.RecordSize;
 import java.nio.charset.StandardCharsets;
@@ -36,7 +37,7 @@ final class DeadLetter {
         reasons.put("group", settings.groupId);
         reasons.put("attempts", Integer.toString(record.failedAttempts));
         reasons.put("exception", reason.getClass().getName());
-        reasons.put("message", String.valueOf(reason.getMessage()));
+        reasons.put("message", Causes.withRoot(String.valueOf(reason.getMessage()), reason));
         int room = settings.maxRequestSize - RecordSize.of(letter) - 5;
         for (Map.Entry<String, String> each : reasons.entrySet()) {
             String name = PREFIX + each.getKey();

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
 import io.github.kafkatxn.processor.OutputTopics.NoAnswerException;
 import io.github.kafkatxn.processor.StopReason.Kind;
@@ -11,12 +12,10 @@ import io.github.kafkatxn.result.TxnError;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Predicate;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -74,19 +73,19 @@ final class FailedRecordTracker {
             retryLater(record, LONGEST_RETRY, false);
             return false;
         }
-        if (!record.wasInterrupted && find(thrown, InterruptedException.class::isInstance) != null) {
+        if (!record.wasInterrupted && Causes.find(thrown, InterruptedException.class::isInstance) != null) {
             record.wasInterrupted = true;
             transforms.retryLater(record, Duration.ZERO, false);
             return false;
         }
         boolean rejected = !(thrown instanceof DatabaseTransform.UnavailableException)
-                && find(thrown, RejectedRecordException.class::isInstance) != null;
-        Throwable outage = rejected ? null : find(thrown, this::isOutage);
+                && Causes.find(thrown, RejectedRecordException.class::isInstance) != null;
+        Throwable outage = rejected ? null : Causes.find(thrown, this::isOutage);
         if (outage != null) {
             waitForEndOfOutage(record, outage, thrown);
             return false;
         }
-        Throwable misconfigured = find(
+        Throwable misconfigured = Causes.find(
                 thrown,
                 e -> e instanceof SerdeException
                         || (!rejected
@@ -104,7 +103,7 @@ final class FailedRecordTracker {
         }
         record.failedAttempts++;
         // A deserializer that reads from elsewhere, such as a schema registry, may succeed the next time.
-        boolean unreadableBytes = unreadable && find(thrown, IOException.class::isInstance) == null;
+        boolean unreadableBytes = unreadable && Causes.find(thrown, IOException.class::isInstance) == null;
         if (!rejected && !unreadableBytes && record.failedAttempts < settings.maxAttempts) {
             LOG.debug("{}: the transform for {} has failed, trying again", lane, record, thrown);
             lane.notifyListeners(
@@ -241,7 +240,7 @@ final class FailedRecordTracker {
                     Kind.POISON_RECORD,
                     record + " cannot be processed (failed attempts: " + record.failedAttempts + "): "
                             + StopReason.withoutPeriod(thrown)
-                            + ". Correct the transform, or set deadLetterTopic",
+                            + ". Correct the transform or the serde, or set deadLetterTopic",
                     error));
             return false;
         }
@@ -319,18 +318,6 @@ final class FailedRecordTracker {
             LOG.warn("{}: the predicate outage(...) has thrown an exception; assuming no outage", lane, e);
             return false;
         }
-    }
-
-    /** {@return the exception or the first of its causes that matches, or null} */
-    static @Nullable Throwable find(Throwable thrown, Predicate<Throwable> predicate) {
-        Throwable each = thrown;
-        for (int depth = 0; each != null && depth < 20; depth++) {
-            if (predicate.test(each)) {
-                return each;
-            }
-            each = each.getCause();
-        }
-        return null;
     }
 
     private static Duration growing(Duration first, int factor, int times, Duration longest) {

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
@@ -78,7 +79,7 @@ final class FailureBackoff {
             return "The group id " + lane.settings.groupId + " belongs to a group of another type. Use another group"
                     + " id. A group with another id does not continue at the offsets of this group";
         }
-        Throwable linkage = FailedRecordTracker.find(cause, LinkageError.class::isInstance);
+        Throwable linkage = Causes.find(cause, LinkageError.class::isInstance);
         return linkage == null
                 ? null
                 : "A Kafka client cannot load a class or a native library: " + StopReason.withoutPeriod(linkage)

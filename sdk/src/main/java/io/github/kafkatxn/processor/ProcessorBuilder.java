@@ -133,7 +133,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * <tr><td>{@code kafkatxn.dead-letter.group}</td><td>the group that could not process it</td></tr>
      * <tr><td>{@code kafkatxn.dead-letter.attempts}</td><td>how many attempts have failed</td></tr>
      * <tr><td>{@code kafkatxn.dead-letter.exception}</td><td>class of the last exception</td></tr>
-     * <tr><td>{@code kafkatxn.dead-letter.message}</td><td>message of the last exception</td></tr>
+     * <tr><td>{@code kafkatxn.dead-letter.message}</td><td>message of the last exception, and its root cause</td></tr>
      * </table>
      *
      * <p>If the same record becomes a dead letter again, it has each of these headers twice; the last one is current.

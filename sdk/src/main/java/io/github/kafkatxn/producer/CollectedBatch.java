@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
@@ -53,9 +54,22 @@ final class CollectedBatch<K, V> implements TransactionPool.Batch<K, V> {
                     + " does");
         }
         Headers headers = RecordData.copy(record.headers());
-        byte[] key = RecordData.serialize(keySerializer, record.topic(), headers, record.key());
-        byte[] value = RecordData.serialize(valueSerializer, record.topic(), headers, record.value());
+        byte[] key = serialize("key", keySerializer, record.topic(), headers, record.key());
+        byte[] value = serialize("value", valueSerializer, record.topic(), headers, record.value());
         records.add(new ProducerRecord<>(record.topic(), record.partition(), record.timestamp(), key, value, headers));
+    }
+
+    /** A framework can create the serializer from a class name, so the compiler cannot check its type. */
+    private static <T> byte @Nullable [] serialize(
+            String part, Serializer<? super T> serializer, String topic, Headers headers, @Nullable T data) {
+        try {
+            return RecordData.serialize(serializer, topic, headers, data);
+        } catch (ClassCastException e) {
+            throw new SerializationException(
+                    serializer.getClass().getName() + " cannot serialize the " + part + " of a record for the topic "
+                            + topic + ". Give the pool a " + part + " serializer for this type: " + e.getMessage(),
+                    e);
+        }
     }
 
     /** Rejects every later record. */

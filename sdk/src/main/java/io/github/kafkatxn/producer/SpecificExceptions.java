@@ -1,12 +1,11 @@
 package io.github.kafkatxn.producer;
 
+import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.client.OutageExceptions;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.DisconnectException;
 import org.apache.kafka.common.errors.SerializationException;
@@ -25,9 +24,6 @@ final class SpecificExceptions {
             + ")(.*)");
 
     private static final Map<String, Errors> BY_TEXT = byText();
-
-    /** The causes of an exception can form a cycle. */
-    private static final int MAX_CAUSES = 20;
 
     private SpecificExceptions() {}
 
@@ -59,8 +55,7 @@ final class SpecificExceptions {
      */
     static Throwable ofSerializer(Throwable failure) {
         boolean unreachable = failure instanceof SerializationException
-                && Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                        .limit(MAX_CAUSES)
+                && Causes.of(failure)
                         .anyMatch(cause -> OutageExceptions.isOutage(cause) || cause instanceof InterruptedException);
         return unreachable
                 ? new DisconnectException("the serializer or the partitioner cannot reach another system", failure)

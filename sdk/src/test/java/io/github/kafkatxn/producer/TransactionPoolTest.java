@@ -2,6 +2,7 @@ package io.github.kafkatxn.producer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Action;
@@ -14,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RoundRobinPartitioner;
+import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -43,6 +45,17 @@ class TransactionPoolTest {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> pool.run(Duration.ZERO, batch -> {}))
                     .withMessageContaining("must be from 1 ms to");
+        }
+    }
+
+    @Test
+    @SuppressWarnings("unchecked") // as in a framework that creates the serializer from a class name
+    void aSerializerOfAnotherTypeIsNamed() {
+        try (var pool = (TransactionPool<String, Integer>) (TransactionPool<String, ?>) start(SETTINGS, 1)) {
+            assertThatThrownBy(
+                            () -> pool.run(Duration.ofSeconds(1), batch -> batch.send(new ProducerRecord<>("out", 1))))
+                    .isInstanceOf(SerializationException.class)
+                    .hasMessageContainingAll("StringSerializer", "value serializer", "out", "Integer");
         }
     }
 

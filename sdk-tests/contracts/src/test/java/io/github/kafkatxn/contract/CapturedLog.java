@@ -9,11 +9,11 @@ import java.util.List;
  * Captures the log lines with level WARN or higher until it is closed. The logging library of the tests writes to
  * System.err.
  */
-final class CapturedLog implements AutoCloseable {
+public final class CapturedLog implements AutoCloseable {
     private final PrintStream before = System.err;
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
-    CapturedLog() {
+    public CapturedLog() {
         System.setErr(new PrintStream(bytes, true, StandardCharsets.UTF_8));
     }
 
@@ -22,7 +22,7 @@ final class CapturedLog implements AutoCloseable {
     }
 
     /** {@return the lines with this text; lines of a stack trace included} */
-    List<String> lines(String text) {
+    public List<String> lines(String text) {
         return lines().stream().filter(line -> line.contains(text)).toList();
     }
 

@@ -79,6 +79,21 @@ abstract class FailingRecordsContract extends ProcessorContract {
         assertThat(waited).hasSize(20);
     }
 
+    @Test
+    void aDeadLetterNamesTheRootCause() {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+
+        start(withDefaults(topics).on(topics.input(), (record, outputs) -> {
+            throw new IllegalStateException("cannot read the order", new NumberFormatException("12,5"));
+        }));
+        awaitLagZero(topics);
+
+        assertThat(probe().committedRecords(topics.deadLetters()))
+                .extracting(dead -> header(dead, "message"))
+                .containsExactly("cannot read the order; root cause: java.lang.NumberFormatException: 12,5");
+    }
+
     /** The outputs of the other partition become visible although the record still fails. */
     @Test
     void otherPartitionsAreCommittedWhileAFailedRecordWaits() {

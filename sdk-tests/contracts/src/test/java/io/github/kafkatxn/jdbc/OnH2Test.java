@@ -8,8 +8,10 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.CapturedLog;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ShareProcessor;
+import io.github.kafkatxn.processor.Topic;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -27,6 +29,7 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.metrics.JmxReporter;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -214,6 +217,36 @@ class OnH2Test extends DatabaseContract {
         zombie.close();
         shop.send(next, List.of("c"));
         assertThat(shop.valuesUntil(shop.payments, "c")).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    void theOutboxRejectsARecordForTheTopicOfItsRelay() throws Exception {
+        Outbox outbox = shop.outbox(shop.database);
+        var own = Topic.of(shop.name, Serdes::String, Serdes::String);
+        try (Connection connection = shop.pool.getConnection()) {
+            connection.setAutoCommit(false);
+            assertThatThrownBy(() -> outbox.send(connection, own, "key", "value"))
+                    .hasMessageContaining("Give the outbox another name");
+        }
+    }
+
+    @Test
+    void theRelayWarnsIfTheBrokersCreateItsTopicAgain() throws Exception {
+        Outbox outbox = shop.outbox(shop.database);
+        shop.send(outbox, List.of("a"));
+        shop.awaitEmpty("outbox");
+        try (CapturedLog log = new CapturedLog()) {
+            shop.admin.deleteTopics(Set.of(shop.name)).all().get();
+            shop.send(outbox, List.of("b"));
+
+            Shop.await(() -> !log.lines("has lost records or was created again").isEmpty());
+            Shop.await(() -> {
+                shop.execute("UPDATE #relay SET owner_id = NULL");
+                return outbox.failure().toString().contains("cleanup.policy=delete");
+            });
+            outbox.close();
+            assertThat(log.lines("the relay has stopped after a failure")).hasSize(1);
+        }
     }
 
     @Test

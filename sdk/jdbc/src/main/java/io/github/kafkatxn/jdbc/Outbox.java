@@ -27,11 +27,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class Outbox implements AutoCloseable {
+    private final String name;
     private final Database database;
     private final OutboxSerializer serializer;
     private final OutboxRelay relay;
 
     private Outbox(Builder builder, ProducerSettings producer) {
+        this.name = producer.transactionalId();
         this.database = builder.database;
         this.serializer = new OutboxSerializer(producer.properties());
         this.relay = new OutboxRelay(database, producer, builder.pollInterval, builder.takeoverAfter);
@@ -43,7 +45,8 @@ public final class Outbox implements AutoCloseable {
      * @param database the database of the application
      * @param bootstrapServers host:port pairs, separated by commas
      * @param name the same in all instances, such as {@code shop-outbox}. The transactional id begins with it. The
-     *     relay stores its position in a compacted topic with this name, which it creates if necessary
+     *     relay stores its position in a compacted topic with this name, which it creates if necessary. Do not use the
+     *     name of a topic of your application
      */
     public static Builder builder(Database database, String bootstrapServers, String name) {
         return new Builder(database, bootstrapServers, name);
@@ -60,6 +63,7 @@ public final class Outbox implements AutoCloseable {
      * @param <K> key type
      * @param <V> value type
      * @throws SQLException if the database does not store the record
+     * @throws IllegalArgumentException if the topic has the name of this outbox
      * @throws IllegalStateException if the connection is in auto-commit mode
      * @throws KafkaException if the record cannot be serialized, or is larger than {@code max.request.size}
      */
@@ -77,9 +81,14 @@ public final class Outbox implements AutoCloseable {
      * @param <K> key type
      * @param <V> value type
      * @throws SQLException if the database does not store the record
-     * @throws IllegalArgumentException if the record names another topic
+     * @throws IllegalArgumentException if the record names another topic, or the topic has the name of this outbox
      */
     public <K, V> void send(Connection connection, Topic<K, V> topic, ProducerRecord<K, V> record) throws SQLException {
+        if (topic.name().equals(name)) {
+            throw new IllegalArgumentException("The outbox " + name + " stores its position in the topic " + name
+                    + ", so it cannot send records to that topic. Give the outbox another name, such as " + name
+                    + "-outbox");
+        }
         if (connection.getAutoCommit()) {
             throw new IllegalStateException(
                     "Outbox.send needs a database transaction, but the connection is in auto-commit mode."

@@ -138,6 +138,7 @@ final class OutboxRelay {
      */
     private void sendUntilClosed(TransactionalProducer<byte[], byte[]> active, long end) throws Exception {
         long offset = end;
+        long lowestNext = end;
         int limit = 1;
         long lastHeartbeat = System.nanoTime();
         SortedMap<Long, ProducerRecord<byte[], byte[]>> records;
@@ -148,6 +149,15 @@ final class OutboxRelay {
                 OutboxBatch batch = tables.beginBatch(records.keySet(), offset);
                 offset = commit(active, batch, records);
                 tables.endBatch(batch, true);
+                if (offset < lowestNext) {
+                    LOG.warn(
+                            "{}: the topic {}, in which the relay stores its position, has lost records or was created"
+                                    + " again. Check that it has cleanup.policy=compact and enough replicas. Without"
+                                    + " that policy, the relay cannot start again",
+                            name,
+                            name);
+                }
+                lowestNext = offset + 1;
                 limit = Math.min(MAX_ROWS, limit * 2);
             } else if (System.nanoTime() - lastHeartbeat > HEARTBEAT.toNanos()) {
                 tables.heartbeat();
@@ -225,6 +235,12 @@ final class OutboxRelay {
         if (thread.isAlive() && current != null) {
             LOG.warn("{}: the relay has not finished in time. The next active relay sends the remaining records", name);
             current.close(Duration.ofSeconds(1));
+        } else if (failure != null) {
+            LOG.warn(
+                    "{}: the relay has stopped after a failure. Records in {} wait for the next active relay: {}",
+                    name,
+                    tables.table(),
+                    String.valueOf(failure));
         }
     }
 }

@@ -1,8 +1,8 @@
 package io.github.kafkatxn.jdbc;
 
+import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.client.OutageExceptions;
 import java.sql.SQLException;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -33,7 +33,7 @@ final class SqlErrors {
         return hasState(thrown, "40", "55P03", "HYT00")
                 || sqlCauses(thrown).anyMatch(e -> e.getErrorCode() == MYSQL_LOCK_TIMEOUT)
                 // The exceptions of JPA and Spring for a changed @Version.
-                || causes(thrown).anyMatch(e -> e.getClass().getSimpleName().contains("OptimisticLock"));
+                || Causes.of(thrown).anyMatch(e -> e.getClass().getSimpleName().contains("OptimisticLock"));
     }
 
     /** {@return whether the same statements can succeed later} A database is read-only (25006) during a failover. */
@@ -66,10 +66,6 @@ final class SqlErrors {
     }
 
     private static Stream<SQLException> sqlCauses(Throwable thrown) {
-        return causes(thrown).filter(SQLException.class::isInstance).map(SQLException.class::cast);
-    }
-
-    private static Stream<Throwable> causes(Throwable thrown) {
-        return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause).limit(20);
+        return Causes.of(thrown).filter(SQLException.class::isInstance).map(SQLException.class::cast);
     }
 }

@@ -3,12 +3,14 @@ package io.github.kafkatxn.spring;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.TransformOrder;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationPropertiesSource;
 import org.springframework.boot.context.properties.PropertyMapper;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.convert.DurationUnit;
 
 /**
  * The properties {@code kafka-txn.processors.<bean>.*}. If a property is not set, the value of the
@@ -54,9 +56,9 @@ public record ProcessorProperties(
         @Nullable Integer maxAttempts,
         @DefaultValue List<Class<? extends Throwable>> outageExceptions,
         @Nullable Duration commitInterval,
-        @Nullable Duration transformTimeout,
-        @Nullable Duration giveUpAfter,
-        @Nullable Duration shutdownTimeout,
+        @DurationUnit(ChronoUnit.SECONDS) @Nullable Duration transformTimeout,
+        @DurationUnit(ChronoUnit.SECONDS) @Nullable Duration giveUpAfter,
+        @DurationUnit(ChronoUnit.SECONDS) @Nullable Duration shutdownTimeout,
         boolean atLeastOnce,
         @Nullable Integer maxDeliveries,
         @DefaultValue Map<String, String> clientProperties,

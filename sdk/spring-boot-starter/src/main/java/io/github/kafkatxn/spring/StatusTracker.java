@@ -1,5 +1,6 @@
 package io.github.kafkatxn.spring;
 
+import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.preflight.Preflight;
 import io.github.kafkatxn.processor.Guarantee;
 import io.github.kafkatxn.processor.ProcessorListener;
@@ -14,8 +15,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -123,13 +122,6 @@ final class StatusTracker implements ProcessorListener {
     }
 
     private static String describe(Throwable thrown) {
-        // The causes can form a cycle, so the search needs a limit.
-        Throwable root = Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
-                .limit(20)
-                .reduce(thrown, (outer, inner) -> inner);
-        String text = thrown.toString();
-        return text.contains(Objects.requireNonNullElse(root.getMessage(), root.toString()))
-                ? text
-                : text + "; root cause: " + root;
+        return Causes.withRoot(thrown.toString(), thrown);
     }
 }

@@ -65,6 +65,9 @@ class ConfigurationTest {
             commit-interval=1h                       | commitInterval=PT1H
             transform-timeout=0s                     | transformTimeout=PT0S
             give-up-after=0s                         | giveUpAfter=PT0S
+            transform-timeout=-30                    | transformTimeout=PT-30S
+            give-up-after=-30                        | giveUpAfter=PT-30S
+            shutdown-timeout=31                      | shutdown-timeout=PT31S
             shutdown-timeout=31s                     | at most spring.lifecycle.timeout-per-shutdown-phase=PT30S
             preflight-timeout=0s                     | payments.preflight-timeout: the preflight timeout PT0S
             consumer-properties.session.timeout.ms=9 | must be above heartbeat.interval.ms=3000

@@ -112,9 +112,7 @@ public final class OutageExceptions {
     private static boolean isSpringDataOutage(Throwable exception) {
         return Stream.<Class<?>>iterate(exception.getClass(), Objects::nonNull, Class::getSuperclass)
                         .anyMatch(type -> SPRING_DATA.contains(type.getName()))
-                && Stream.iterate(exception, Objects::nonNull, Throwable::getCause)
-                        .limit(20)
-                        .noneMatch(SQLException.class::isInstance);
+                && Causes.of(exception).noneMatch(SQLException.class::isInstance);
     }
 
     private static boolean hasState(SQLException exception, List<String> prefixes) {

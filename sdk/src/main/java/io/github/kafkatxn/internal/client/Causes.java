@@ -1,0 +1,32 @@
+package io.github.kafkatxn.internal.client;
+
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the chain of an exception's causes. */
+public final class Causes {
+    /** The causes of an exception can form a cycle. */
+    private static final int MAX_DEPTH = 20;
+
+    private Causes() {}
+
+    /** {@return the exception, followed by its causes} */
+    public static Stream<Throwable> of(Throwable thrown) {
+        return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause).limit(MAX_DEPTH);
+    }
+
+    /** {@return the exception or the first of its causes that matches, or null} */
+    public static @Nullable Throwable find(Throwable thrown, Predicate<Throwable> predicate) {
+        return of(thrown).filter(predicate).findFirst().orElse(null);
+    }
+
+    /** {@return a text about an exception, followed by the root cause unless the text already contains its message} */
+    public static String withRoot(String text, Throwable thrown) {
+        Throwable root = of(thrown).reduce(thrown, (outer, inner) -> inner);
+        return root == thrown || text.contains(Objects.requireNonNullElse(root.getMessage(), root.toString()))
+                ? text
+                : text + "; root cause: " + root;
+    }
+}
