@@ -8,7 +8,9 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
@@ -69,13 +71,7 @@ final class InitDiagnosis {
         try {
             Admin admin = Admin.create(adminProperties(settings, deadline));
             try {
-                Collection<Node> nodes = get(admin.describeCluster().nodes(), deadline);
-                if (nodes != null && !nodes.isEmpty()) {
-                    return askBrokers(admin, nodes, settings, deadline);
-                }
-                return new InitDiagnosis(
-                        "No broker answers at bootstrap.servers=" + servers + ". Check the addresses and the network.",
-                        false);
+                return askBrokers(admin, servers, settings, deadline);
             } finally {
                 admin.close(Duration.ZERO);
             }
@@ -87,12 +83,12 @@ final class InitDiagnosis {
     }
 
     private static InitDiagnosis askBrokers(
-            Admin admin, Collection<Node> nodes, ProducerSettings settings, Deadline deadline) {
-        // Both questions run at the same time, because each of them can use up the time.
-        ConfigResource broker = new ConfigResource(
-                ConfigResource.Type.BROKER, nodes.iterator().next().idString());
-        KafkaFuture<Config> config =
-                admin.describeConfigs(List.of(broker)).all().thenApply(all -> all.get(broker));
+            Admin admin, @Nullable Object servers, ProducerSettings settings, Deadline deadline) {
+        // These requests run during the search for the coordinator, because each step can use up the time.
+        KafkaFuture<Collection<Node>> brokers = admin.describeCluster().nodes();
+        Future<Config> config = brokers.toCompletionStage()
+                .thenCompose(nodes -> configOf(admin, nodes.iterator().next()))
+                .toCompletableFuture();
         CoordinatorLookup.Result coordinator = coordinator(settings, deadline);
         TransactionDescription previous = coordinator.found() ? ending(admin, settings, deadline) : null;
         if (previous != null) {
@@ -101,6 +97,12 @@ final class InitDiagnosis {
                             + previous.state() + ". Check the leaders and in-sync replicas of its partitions: "
                             + previous.topicPartitions() + ".",
                     true);
+        }
+        Collection<Node> nodes = get(brokers, deadline);
+        if (nodes == null || nodes.isEmpty()) {
+            return new InitDiagnosis(
+                    "No broker answers at bootstrap.servers=" + servers + ". Check the addresses and the network.",
+                    false);
         }
         return new InitDiagnosis(
                 "Brokers answering: " + nodes.size() + "; coordinator of " + settings.transactionalId() + ": "
@@ -134,6 +136,11 @@ final class InitDiagnosis {
         }
     }
 
+    private static CompletionStage<Config> configOf(Admin admin, Node node) {
+        ConfigResource broker = new ConfigResource(ConfigResource.Type.BROKER, node.idString());
+        return admin.describeConfigs(List.of(broker)).all().toCompletionStage().thenApply(all -> all.get(broker));
+    }
+
     private static String describe(@Nullable Config config, ProducerSettings settings) {
         String timeout =
                 "transaction.timeout.ms=" + settings.transactionTimeout().toMillis();
@@ -165,7 +172,7 @@ final class InitDiagnosis {
         return properties;
     }
 
-    private static <T> @Nullable T get(KafkaFuture<T> future, Deadline deadline) {
+    private static <T> @Nullable T get(Future<T> future, Deadline deadline) {
         try {
             return future.get(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException e) {

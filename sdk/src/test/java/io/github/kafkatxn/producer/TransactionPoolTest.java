@@ -19,6 +19,8 @@ import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks a pool that has no broker: its arguments, its settings, and the result of a call. */
 @Timeout(180)
@@ -131,6 +133,15 @@ class TransactionPoolTest {
         ProducerSettings own =
                 SETTINGS.toBuilder().property("delivery.timeout.ms", 20_000).build();
         assertThat(own.forPool("pool/x", 3).transactionTimeout()).isEqualTo(Duration.ofSeconds(20));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"linger.ms, 5000, 10000", "request.timeout.ms, 10000, 20000", "request.timeout.ms, 25000, 30000"})
+    void theTransactionTimeoutLeavesTimeToRepeatARequest(String property, int value, int timeout) {
+        ProducerSettings settings =
+                SETTINGS.toBuilder().property(property, value).build();
+
+        assertThat(settings.forPool("pool/x", 3).transactionTimeout()).hasMillis(timeout);
     }
 
     private static TransactionPool<String, String> start(ProducerSettings settings, int producers) {

@@ -17,11 +17,17 @@ public final class Timeouts {
         if (properties.containsKey(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG)) {
             return;
         }
-        long request = millis(properties, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
-                + millis(properties, ProducerConfig.LINGER_MS_CONFIG);
+        long linger = millis(properties, ProducerConfig.LINGER_MS_CONFIG);
+        // Without a value, the request timeout is half of the delivery timeout, so it leaves as much time for
+        // lingering.
+        long request = properties.containsKey(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
+                ? millis(properties, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
+                : linger;
         // Without a value, the delivery timeout is 7.5 s, and grows if a processor doubles the transaction timeout.
-        if (request > 7_500) {
-            properties.putIfAbsent(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, Long.toString(request));
+        if (linger + request > 7_500) {
+            long withRetry = Math.min(30_000, 2 * request);
+            properties.putIfAbsent(
+                    ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, Long.toString(Math.max(linger + request, withRetry)));
         }
         long delivery = millis(properties, ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG);
         properties.put(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, Long.toString(Math.max(10_000, delivery)));
