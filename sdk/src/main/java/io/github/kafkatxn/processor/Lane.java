@@ -241,7 +241,7 @@ final class Lane {
         failures.close();
         outputTopics.close();
         for (CommitLoop loop : loops) {
-            loop.close(atLeastOneMilli(stop.remaining().dividedBy(3)));
+            loop.close(closeTimeout(stop.remaining().dividedBy(3)));
         }
         Input current = input;
         if (current != null) {
@@ -262,7 +262,7 @@ final class Lane {
                 Thread.currentThread()::interrupt,
                 CompletableFuture.delayedExecutor(remaining.toMillis() / 2, TimeUnit.MILLISECONDS));
         try {
-            current.close(atLeastOneMilli(remaining.dividedBy(3)));
+            current.close(closeTimeout(remaining.dividedBy(3)));
         } catch (RuntimeException e) {
             LOG.warn(
                     "{}: the consumer did not close cleanly; the group removes the member after its "
@@ -275,9 +275,9 @@ final class Lane {
         }
     }
 
-    private static Duration atLeastOneMilli(Duration duration) {
-        Duration least = Duration.ofMillis(1);
-        return duration.compareTo(least) < 0 ? least : duration;
+    /** {@return the nearest timeout that the clients accept} */
+    private static Duration closeTimeout(Duration duration) {
+        return Duration.ofMillis(Math.max(1, Math.min(Integer.MAX_VALUE, duration.toMillis())));
     }
 
     /** Notifies the input and the listeners of a committed transaction. */

@@ -1,10 +1,12 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.preflight.Preflight;
+import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.result.PreflightProblem;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -175,6 +177,13 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
                         why.message(),
                         why.error().map(error -> error.cause()).orElse(null));
             }
+        } else if (why.kind() == Kind.UNEXPECTED
+                && Objects.requireNonNull(reason.get()).isRequested()) {
+            LOG.warn(
+                    "{}: a failure during the stop: {}",
+                    settings.name,
+                    why.message(),
+                    why.error().map(error -> error.cause()).orElse(null));
         }
         stop.request();
         lanes.forEach(Lane::wakeup);

@@ -313,6 +313,12 @@ final class Settings {
             require(
                     !all.containsKey(ConsumerConfig.SHARE_ACQUIRE_MODE_CONFIG),
                     ConsumerConfig.SHARE_ACQUIRE_MODE_CONFIG + " cannot be set: the processor chooses it");
+            // Each stop adds a delivery to all acquired records. With slow transforms, a few deployments would
+            // otherwise
+            // turn the waiting records into dead letters.
+            all.putIfAbsent(
+                    ConsumerConfig.MAX_POLL_RECORDS_CONFIG,
+                    Math.max(builder.parallelism, Math.min(500, 50 * builder.parallelism)));
             // The consumer asks one broker after the other, so each one should respond soon.
             all.putIfAbsent(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
             all.putIfAbsent(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, 10_000);

@@ -102,6 +102,10 @@ final class ShareInput implements Input {
      */
     private final ArrayDeque<BufferedRecord> deliveredOften = new ArrayDeque<>();
 
+    /** With at-least-once: the records whose outputs are committed, and which this member must acknowledge. */
+    private final LinkedBlockingQueue<BufferedRecord> unacknowledged = new LinkedBlockingQueue<>();
+
+    private final WarningLimiter warnings = new WarningLimiter();
     private final Map<TransactionContents, ShareAcknowledgements> inTransaction = new ConcurrentHashMap<>();
     private volatile TransactionalShareConsumer<byte[], byte[]> consumer;
     private volatile boolean closed;
@@ -216,13 +220,29 @@ final class ShareInput implements Input {
         if (!acquired.isEmpty() && locked > (canRenew ? RENEW_AFTER : RELEASE_AFTER)) {
             renewLocks();
         }
-        Runnable request = requests.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
-        while (request != null) {
-            request.run();
-            request = requests.poll();
+        Runnable first = requests.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        if (first != null) {
+            // Later requests wait for the next call. Otherwise a stream of requests could delay the next renewal.
+            int waiting = requests.size();
+            first.run();
+            for (int i = 0; i < waiting; i++) {
+                requests.remove().run();
+            }
         }
         if (!deliveredOften.isEmpty() && acquired.size() == deliveredOften.size() && inTransaction.isEmpty()) {
-            lane.transforms.add(List.of(deliveredOften.removeFirst()));
+            BufferedRecord next = deliveredOften.removeFirst();
+            if (!deliveredOften.isEmpty() && warnings.allows(next.queue.partition.topic())) {
+                LOG.warn(
+                        "{}: {} was delivered {} times, so the lane processes it and {} other records one at a time."
+                                + " They become dead letters at maxDeliveries={}. If restarts are the cause,"
+                                + " decrease max.poll.records",
+                        lane,
+                        next,
+                        deliveries(next.input),
+                        deliveredOften.size(),
+                        settings.maxDeliveries);
+            }
+            lane.transforms.add(List.of(next));
         }
     }
 
@@ -385,12 +405,18 @@ final class ShareInput implements Input {
     public void committed(TransactionContents batch) {
         inTransaction.remove(batch);
         if (lane.guarantee() == Guarantee.AT_LEAST_ONCE) {
-            requests.add(() -> acknowledgeCommitted(batch.records));
+            unacknowledged.addAll(batch.records);
+            requests.add(this::acknowledgeCommitted);
         }
         commits.remove(batch.last.keySet());
     }
 
-    private void acknowledgeCommitted(List<BufferedRecord> records) {
+    /** Acknowledges the records of all committed transactions together, because a broker may need long to answer. */
+    private void acknowledgeCommitted() {
+        List<BufferedRecord> records = new ArrayList<>();
+        if (unacknowledged.drainTo(records) == 0) {
+            return;
+        }
         List<BufferedRecord> lost = new ArrayList<>();
         List<BufferedRecord> locked = new ArrayList<>();
         records.forEach(record -> (acquired.remove(RecordId.of(record.input), record) ? locked : lost).add(record));

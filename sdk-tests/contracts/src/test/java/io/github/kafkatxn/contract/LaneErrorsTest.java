@@ -12,11 +12,13 @@ import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.Topic;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -157,6 +159,45 @@ class LaneErrorsTest extends ProcessorContract {
         pool.shutdown();
         assertThat(processor.stopReason())
                 .hasValueSatisfying(reason -> assertThat(reason.isRequested()).isTrue());
+    }
+
+    @Test
+    void aProcessorWithAVeryLongShutdownTimeoutLeavesItsGroup() {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+        Processor processor = start(copy(topics).shutdownTimeout(Duration.ofDays(365)));
+        awaitLagZero(topics);
+
+        processor.close();
+
+        assertThat(ClusterProbe.get(probe().admin()
+                        .describeConsumerGroups(List.of(topics.group()))
+                        .all()))
+                .allSatisfy((id, group) -> assertThat(group.members()).isEmpty());
+    }
+
+    @Test
+    void anErrorDuringARequestedStopIsLogged() throws InterruptedException {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+        CountDownLatch transforming = new CountDownLatch(1);
+        CountDownLatch stopping = new CountDownLatch(1);
+        try (CapturedLog log = new CapturedLog()) {
+            Processor processor = start(withDefaults(topics).on(topics.input(), (record, outputs) -> {
+                transforming.countDown();
+                stopping.await();
+                throw new AssertionError("too late");
+            }));
+            transforming.await();
+            processor.stop();
+            stopping.countDown();
+            processor.close();
+
+            assertThat(log.lines("a failure during the stop"))
+                    .singleElement()
+                    .asString()
+                    .contains("too late");
+        }
     }
 
     @Test

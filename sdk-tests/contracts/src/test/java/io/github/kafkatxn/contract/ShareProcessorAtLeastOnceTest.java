@@ -150,6 +150,29 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
                 .until(() -> !events.possibleDuplicates().isEmpty());
     }
 
+    /** One request for each transaction could keep the lane from renewing the locks of the other records. */
+    @Test
+    void theRecordsOfSeveralTransactionsAreAcknowledgedTogether() {
+        Topics topics = shareTopics(1);
+        feed(topics, 0, 6);
+        ProcessorEvents events = new ProcessorEvents();
+        FaultRule slow = cluster().faults().on(ApiKey.SHARE_ACKNOWLEDGE).hold();
+        startShare(topics, withLongTimeouts(settings(topics)).listener(events), (record, outputs) -> {
+            eventually("the commit of the previous record").until(() -> events.processed() >= record.offset());
+            topics.copy().transform(record, outputs);
+        });
+        slow.awaitHit();
+        eventually("six transactions").until(() -> events.processed() >= 6);
+        FaultRule later =
+                cluster().faults().on(ApiKey.SHARE_ACKNOWLEDGE).everyTime().delay(Duration.ofMillis(1));
+
+        slow.release();
+        cluster().awaitLagZero(topics.group());
+
+        later.remove();
+        assertThat(later.hits()).isLessThan(3);
+    }
+
     private void assertEachAtLeastOnce(Topics topics) {
         // The number of outputs is not sufficient, because it includes duplicates.
         eventually("an output of each record")

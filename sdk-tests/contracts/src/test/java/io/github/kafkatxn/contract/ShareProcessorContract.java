@@ -222,6 +222,32 @@ abstract class ShareProcessorContract extends ShareContract {
         assertThat(probe().committedValues(topics.deadLetters())).containsExactly("0:0004");
     }
 
+    /** Each stop adds a delivery to the records that the lane has acquired, but has not started. */
+    @Test
+    void deploymentsDuringABacklogMakeNoDeadLetters() {
+        Topics topics = shareTopics(1);
+        feed(topics, 0, 250);
+        ProcessorEvents events = new ProcessorEvents();
+
+        for (int deployment = 0; deployment < 4; deployment++) {
+            AtomicInteger calls = new AtomicInteger();
+            ShareProcessor processor =
+                    startShare(topics, withLongTimeouts(settings(topics)).listener(events), (record, outputs) -> {
+                        if (calls.incrementAndGet() >= 30) {
+                            takeTime(Duration.ofMillis(300));
+                        }
+                        topics.copy().transform(record, outputs);
+                    });
+            eventually("30 transforms").until(() -> calls.get() >= 30);
+            processor.close();
+        }
+        startShare(topics, withLongTimeouts(settings(topics)).listener(events), topics.copy());
+
+        eventually("all records")
+                .until(() -> events.processed() + events.deadLetters().size() >= 250);
+        assertThat(events.deadLetters()).isEmpty();
+    }
+
     /** Such a record may crash each instance that receives it. */
     @Test
     void aRecordWithTooManyDeliveriesBecomesADeadLetterWithoutAnotherAttempt() {
