@@ -180,7 +180,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
         } else if (why.kind() == Kind.UNEXPECTED
                 && Objects.requireNonNull(reason.get()).isRequested()) {
             LOG.warn(
-                    "{}: a failure during the stop: {}",
+                    "{}: an error occurred while the processor was stopping. The stop continues. {}",
                     settings.name,
                     why.message(),
                     why.error().map(error -> error.cause()).orElse(null));

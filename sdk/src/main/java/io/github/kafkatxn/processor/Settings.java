@@ -313,9 +313,8 @@ final class Settings {
             require(
                     !all.containsKey(ConsumerConfig.SHARE_ACQUIRE_MODE_CONFIG),
                     ConsumerConfig.SHARE_ACQUIRE_MODE_CONFIG + " cannot be set: the processor chooses it");
-            // Each stop adds a delivery to all acquired records. With slow transforms, a few deployments would
-            // otherwise
-            // turn the waiting records into dead letters.
+            // Each restart increases the delivery count of all acquired records. With more records and slow
+            // transforms, a few deployments would turn the waiting records into dead letters.
             all.putIfAbsent(
                     ConsumerConfig.MAX_POLL_RECORDS_CONFIG,
                     Math.max(builder.parallelism, Math.min(500, 50 * builder.parallelism)));

@@ -233,9 +233,9 @@ final class ShareInput implements Input {
             BufferedRecord next = deliveredOften.removeFirst();
             if (!deliveredOften.isEmpty() && warnings.allows(next.queue.partition.topic())) {
                 LOG.warn(
-                        "{}: {} was delivered {} times, so the lane processes it and {} other records one at a time."
-                                + " They become dead letters at maxDeliveries={}. If restarts are the cause,"
-                                + " decrease max.poll.records",
+                        "{}: the broker has delivered {} {} times, so the lane processes it and {} other records one at"
+                                + " a time. If a record reaches maxDeliveries={}, it becomes a dead letter. If restarts"
+                                + " have caused the deliveries, decrease max.poll.records",
                         lane,
                         next,
                         deliveries(next.input),

@@ -45,7 +45,10 @@ final class TransformQueue {
         @Nullable
         BufferedRecord blockedBy;
 
-        /** An outage has blocked a batch transform. It explains the failure of a batch better than a bad record. */
+        /**
+         * Whether a batch transform waits for the end of an outage. The outage has probably caused the failure of the
+         * batch, so its records form batches again afterwards.
+         */
         boolean batchOutage;
 
         @Nullable

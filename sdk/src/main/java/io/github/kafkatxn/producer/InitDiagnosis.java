@@ -84,7 +84,7 @@ final class InitDiagnosis {
 
     private static InitDiagnosis askBrokers(
             Admin admin, @Nullable Object servers, ProducerSettings settings, Deadline deadline) {
-        // These requests run during the search for the coordinator, because each step can use up the time.
+        // Send these requests first and read their responses later, because the coordinator lookup can take long.
         KafkaFuture<Collection<Node>> brokers = admin.describeCluster().nodes();
         Future<Config> config = brokers.toCompletionStage()
                 .thenCompose(nodes -> configOf(admin, nodes.iterator().next()))

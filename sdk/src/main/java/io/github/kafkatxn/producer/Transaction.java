@@ -356,7 +356,8 @@ public final class Transaction<K, V> {
      */
     private Throwable ofPartitioner(Throwable thrown) {
         StackTraceElement[] calls = thrown.getStackTrace();
-        // The JVM omits the stack trace if compiled code throws the same exception often.
+        // The JVM omits the stack trace if compiled code throws the same exception often. So an exception without a
+        // stack trace counts as one from the partitioner.
         boolean fromPartitioner = core.settings.properties().containsKey(ProducerConfig.PARTITIONER_CLASS_CONFIG)
                 && (calls.length == 0
                         || Stream.of(calls)

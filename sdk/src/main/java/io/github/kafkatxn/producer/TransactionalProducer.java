@@ -315,6 +315,7 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
     }
 
     private TxnResult<TransactionalProducer<K, V>> initialise(ProducerCore<K, V> first, Deadline deadline) {
+        waitsForMarkers = false;
         ProducerCore<K, V> current = first;
         // The remaining time is for InitDiagnosis, if no broker answers.
         Deadline answer = deadline.earlier(InitDiagnosis.share(settings.callTimeout()));

@@ -193,7 +193,7 @@ class LaneErrorsTest extends ProcessorContract {
             stopping.countDown();
             processor.close();
 
-            assertThat(log.lines("a failure during the stop"))
+            assertThat(log.lines("while the processor was stopping"))
                     .singleElement()
                     .asString()
                     .contains("too late");

@@ -245,7 +245,7 @@ class OnH2Test extends DatabaseContract {
                 return outbox.failure().toString().contains("cleanup.policy=delete");
             });
             outbox.close();
-            assertThat(log.lines("the relay has stopped after a failure")).hasSize(1);
+            assertThat(log.lines("was closed while its relay was failing")).hasSize(1);
         }
     }
 

@@ -237,7 +237,8 @@ final class OutboxRelay {
             current.close(Duration.ofSeconds(1));
         } else if (failure != null) {
             LOG.warn(
-                    "{}: the relay has stopped after a failure. Records in {} wait for the next active relay: {}",
+                    "{}: the outbox was closed while its relay was failing. The next active relay sends the records"
+                            + " in {}. Last failure: {}",
                     name,
                     tables.table(),
                     String.valueOf(failure));

@@ -18,8 +18,7 @@ public final class Timeouts {
             return;
         }
         long linger = millis(properties, ProducerConfig.LINGER_MS_CONFIG);
-        // Without a value, the request timeout is half of the delivery timeout, so it leaves as much time for
-        // lingering.
+        // request.timeout.ms defaults to half of the delivery timeout, and linger.ms must fit into the other half.
         long request = properties.containsKey(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
                 ? millis(properties, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
                 : linger;
