@@ -61,6 +61,10 @@ public final class DatabaseAutoConfiguration {
     @DependsOn(REGISTRATION)
     @DependsOnDatabaseInitialization
     Database kafkaTxnDatabase(KafkaTxnProperties properties, DataSource dataSource) throws SQLException {
+        return database(properties, dataSource);
+    }
+
+    private static Database database(KafkaTxnProperties properties, DataSource dataSource) throws SQLException {
         Database database =
                 Database.of(dataSource).withTablePrefix(properties.jdbc().tablePrefix());
         if (properties.jdbc().createTables()) {
@@ -69,16 +73,22 @@ public final class DatabaseAutoConfiguration {
         return database;
     }
 
-    /** Not lazy, because the relay must also send the records that an earlier process has left. */
+    /**
+     * Not lazy, because the relay must also send the records that an earlier process has left. It does not use a
+     * {@link Database} bean of the application, because the template may write to another database than that one.
+     */
     @Bean
     @Lazy(false)
     @ConditionalOnProperty(OUTBOX_NAME)
-    Outbox kafkaTxnOutbox(KafkaTxnProperties properties, Database database, ClientProperties clients) {
+    @DependsOn(REGISTRATION)
+    @DependsOnDatabaseInitialization
+    Outbox kafkaTxnOutbox(KafkaTxnProperties properties, DataSource dataSource, ClientProperties clients)
+            throws SQLException {
         KafkaTxnProperties.Outbox outbox = properties.outbox();
         Map<String, Object> producer =
                 clients.producerWithoutPartitioner("outbox", "kafka-txn.outbox", outbox.producerProperties());
         Outbox.Builder builder = Outbox.builder(
-                database,
+                database(properties, dataSource),
                 String.valueOf(producer.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG)),
                 String.valueOf(outbox.name()));
         ClientProperties.withoutJsonSettings(

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.jdbc.Database;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.TransactionPool;
 import io.micrometer.core.instrument.Gauge;
@@ -57,6 +58,17 @@ class OutboxTest {
                     "kafka-txn.processors.payments.auto-startup=false");
     private final ApplicationContextRunner application =
             withoutName.withPropertyValues("kafka-txn.outbox.name=" + shop.name);
+
+    @Test
+    void theRelayReadsThePrimaryDataSourceEvenIfTheApplicationHasAnotherDatabase() {
+        application
+                .withBean("reporting", Database.class, () -> Database.of(DataSourcesTest.newDatabase()))
+                .run(context -> {
+                    Database.of(context.getBean(DataSource.class)).createTables();
+                    send(context, shop.orders, "order");
+                    shop.awaitValues(shop.orders, "order");
+                });
+    }
 
     @Test
     void theJsonSettingsOfListenersDoNotApply() {

@@ -13,6 +13,7 @@ import org.springframework.dao.QueryTimeoutException;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 import org.springframework.jdbc.CannotGetJdbcConnectionException;
+import org.springframework.transaction.TransactionTimedOutException;
 import org.springframework.web.client.HttpClientErrorException;
 import org.springframework.web.client.HttpServerErrorException;
 
@@ -33,6 +34,7 @@ class SpringOutagesTest {
     @Test
     void timeoutsAndConnectionErrorsOfSpringDataAreOutages() {
         assertThat(new QueryTimeoutException("Redis command timed out")).matches(OutageExceptions::isOutage);
+        assertThat(new TransactionTimedOutException("deadline")).matches(OutageExceptions::isOutage);
         assertThat(new CannotGetJdbcConnectionException("a subclass")).matches(OutageExceptions::isOutage);
     }
 

@@ -47,7 +47,8 @@ public final class OutageExceptions {
     private static final Set<String> SPRING_DATA = Set.of(
             "org.springframework.dao.QueryTimeoutException",
             "org.springframework.dao.DataAccessResourceFailureException",
-            "org.springframework.dao.TransientDataAccessResourceException");
+            "org.springframework.dao.TransientDataAccessResourceException",
+            "org.springframework.transaction.TransactionTimedOutException");
 
     private OutageExceptions() {}
 
