@@ -19,7 +19,9 @@ groups:
           description: Read its state in /actuator/health. It may be paused, or wait for the brokers.
       - alert: KafkaTxnBrokersUnreachable
         # Without brokers, the lag keeps its last value. A connected consumer always receives responses to heartbeats.
-        expr: rate(kafka_consumer_response_total{processor=~".+"}[2m]) == 0
+        expr: >-
+          label_replace(rate(kafka_consumer_response_total{spring_id=~"kafkaTxn[.].+"}[2m]) == 0,
+          "processor", "$1", "spring_id", "kafkaTxn[.](.+)")
         for: 1m
         labels:
           severity: critical

@@ -113,9 +113,9 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
     private final TransactionMeters meters;
     private final ClientMeters clients;
 
-    TransactionMetrics(MeterRegistry registry, Tags tags, ScheduledExecutorService scheduler) {
+    TransactionMetrics(MeterRegistry registry, Tags tags, Tags clientTags, ScheduledExecutorService scheduler) {
         open = new OpenTransactions(registry.config().clock());
-        clients = new ClientMeters(registry, tags, scheduler);
+        clients = new ClientMeters(registry, clientTags, scheduler);
         meters = new TransactionMeters(new MeterSet(registry, tags), open);
     }
 
@@ -133,19 +133,33 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
     /**
      * Registers the meters with additional tags.
      *
-     * <p>If the application also binds its own Kafka clients with Micrometer's {@code KafkaClientMetrics}, pass as many
-     * tags to it as to this method. If two client meters have the same name, Micrometer removes the one with fewer
-     * tags.
-     *
      * @param registry the registry of the application
      * @param tags tags of every meter
      * @return a listener for producers and processors; the caller closes it
      * @throws IllegalArgumentException if the registry already has these meters with these tags
      */
     public static TransactionMetrics create(MeterRegistry registry, Tags tags) {
+        return create(registry, tags, tags);
+    }
+
+    /**
+     * Registers the meters, with other tags for the meters of the Kafka clients.
+     *
+     * <p>Use this method if the application also binds its own Kafka clients with {@code KafkaClientMetrics}. Meters
+     * with the same name must have the same tag keys. Otherwise Micrometer or its Prometheus registry omits some of
+     * them.
+     *
+     * @param registry the registry of the application
+     * @param tags tags of the meters {@code kafka.txn.*}
+     * @param clientTags tags of the clients' meters; use the same keys as for the other clients of the application
+     * @return a listener for producers and processors; the caller closes it
+     * @throws IllegalArgumentException if the registry already has these meters with these tags
+     */
+    public static TransactionMetrics create(MeterRegistry registry, Tags tags, Tags clientTags) {
         return new TransactionMetrics(
                 registry,
                 tags,
+                clientTags,
                 Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("kafka-txn-client-metrics")));
     }
 

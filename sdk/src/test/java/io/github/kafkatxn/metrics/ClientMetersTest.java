@@ -22,7 +22,8 @@ class ClientMetersTest {
 
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
     private final ManualScheduler scheduler = new ManualScheduler();
-    private final TransactionMetrics metrics = new TransactionMetrics(registry, Tags.of("app", "a"), scheduler);
+    private final TransactionMetrics metrics =
+            new TransactionMetrics(registry, Tags.of("processor", "p"), Tags.of("app", "a"), scheduler);
     private final int ownMeters = registry.getMeters().size();
 
     @AfterEach

@@ -166,7 +166,8 @@ abstract class PaymentsContract {
 
         assertThat(selector.matcher(queries).results()).isNotEmpty().allSatisfy(query -> {
             // Prometheus adds the label job. Of a regular expression, only the name of the label is compared.
-            List<String> labels = Stream.of("processor", query.group(1), query.group(3))
+            String owner = query.group(2).startsWith("kafka_txn") ? "processor" : "spring_id";
+            List<String> labels = Stream.of(owner, query.group(1), query.group(3))
                     .filter(Objects::nonNull)
                     .flatMap(list -> Stream.of(list.split(", ?")))
                     .map(label -> label.replaceAll("=~.*", ""))

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 final class Instrumentation implements AutoCloseable {
     private static final String TAG = "processor";
 
+    /** The tag of spring-kafka's clients. With Spring Boot 4.0, Prometheus accepts one set of tag keys for a name. */
+    private static final String CLIENT_TAG = "spring.id";
+
     private final @Nullable MeterRegistry registry;
     private final TransactionObservations observations;
     private final Map<String, TransactionMetrics> metrics = new ConcurrentHashMap<>();
@@ -55,7 +58,9 @@ final class Instrumentation implements AutoCloseable {
     private Optional<TransactionMetrics> metrics(String name) {
         return Optional.ofNullable(registry)
                 .map(present -> metrics.computeIfAbsent(
-                        name, absent -> TransactionMetrics.create(present, Tags.of(TAG, name))));
+                        name,
+                        absent -> TransactionMetrics.create(
+                                present, Tags.of(TAG, name), Tags.of(CLIENT_TAG, "kafkaTxn." + name))));
     }
 
     @Override
