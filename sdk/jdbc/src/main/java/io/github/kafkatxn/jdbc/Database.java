@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Objects;
 import javax.sql.DataSource;
 import org.apache.kafka.common.config.ConfigException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The database of the application, and the names of the tables that this library keeps in it. Supports PostgreSQL,
@@ -22,7 +23,11 @@ public final class Database {
     final JdbcTransaction.Factory transactions;
     final String tablePrefix;
 
-    private Database(JdbcTransaction.Factory transactions, String tablePrefix) {
+    /** Null if the application provides the transactions. */
+    final @Nullable DataSource dataSource;
+
+    private Database(JdbcTransaction.Factory transactions, @Nullable DataSource dataSource, String tablePrefix) {
+        this.dataSource = dataSource;
         this.transactions = transactions;
         this.tablePrefix = tablePrefix;
     }
@@ -35,9 +40,12 @@ public final class Database {
      */
     public static Database of(DataSource dataSource) {
         Objects.requireNonNull(dataSource, "dataSource");
-        return managedBy(() -> ManagedDataSources.find(dataSource)
-                .orElse(() -> new ConnectionTransaction(dataSource))
-                .begin());
+        return new Database(
+                () -> ManagedDataSources.find(dataSource)
+                        .orElse(() -> new ConnectionTransaction(dataSource))
+                        .begin(),
+                dataSource,
+                DEFAULT_PREFIX);
     }
 
     /**
@@ -46,7 +54,7 @@ public final class Database {
      * @param transactions begins transactions
      */
     public static Database managedBy(JdbcTransaction.Factory transactions) {
-        return new Database(Objects.requireNonNull(transactions, "transactions"), DEFAULT_PREFIX);
+        return new Database(Objects.requireNonNull(transactions, "transactions"), null, DEFAULT_PREFIX);
     }
 
     /**
@@ -60,7 +68,7 @@ public final class Database {
             throw new IllegalArgumentException("the table prefix '" + prefix + "' must have 1 to 50 letters, digits and"
                     + " underscores, and may follow a schema, such as billing.kafka_");
         }
-        return new Database(transactions, prefix);
+        return new Database(transactions, dataSource, prefix);
     }
 
     /**

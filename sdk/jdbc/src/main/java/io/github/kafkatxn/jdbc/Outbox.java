@@ -8,6 +8,7 @@ import java.sql.SQLSyntaxErrorException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import javax.sql.DataSource;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
@@ -109,6 +110,14 @@ public final class Outbox implements AutoCloseable {
                             e)
                     : e;
         }
+    }
+
+    /**
+     * {@return the data source that the relay reads; empty with {@link Database#managedBy}} Pass {@link #send} only
+     * connections to this database.
+     */
+    public Optional<DataSource> dataSource() {
+        return Optional.ofNullable(database.dataSource);
     }
 
     /**

@@ -7,10 +7,13 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.sql.SQLException;
 import java.util.Map;
+import java.util.Objects;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.producer.ProducerConfig;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -37,7 +40,11 @@ import org.springframework.core.Ordered;
 @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 public final class DatabaseAutoConfiguration {
     private static final String REGISTRATION = "kafkaTxnManagedDataSources";
+    private static final String OUTBOX = "kafkaTxnOutbox";
     private static final String OUTBOX_NAME = "kafka-txn.outbox.name";
+
+    /** Spring does not return a bean during its shutdown, but a bean may still send records then. */
+    private volatile @Nullable Outbox started;
 
     DatabaseAutoConfiguration() {}
 
@@ -61,10 +68,6 @@ public final class DatabaseAutoConfiguration {
     @DependsOn(REGISTRATION)
     @DependsOnDatabaseInitialization
     Database kafkaTxnDatabase(KafkaTxnProperties properties, DataSource dataSource) throws SQLException {
-        return database(properties, dataSource);
-    }
-
-    private static Database database(KafkaTxnProperties properties, DataSource dataSource) throws SQLException {
         Database database =
                 Database.of(dataSource).withTablePrefix(properties.jdbc().tablePrefix());
         if (properties.jdbc().createTables()) {
@@ -73,30 +76,26 @@ public final class DatabaseAutoConfiguration {
         return database;
     }
 
-    /**
-     * Not lazy, because the relay must also send the records that an earlier process has left. It does not use a
-     * {@link Database} bean of the application, because the template may write to another database than that one.
-     */
-    @Bean
+    /** Not lazy, because the relay must also send the records that an earlier process has left. */
+    @Bean(OUTBOX)
     @Lazy(false)
     @ConditionalOnProperty(OUTBOX_NAME)
-    @DependsOn(REGISTRATION)
-    @DependsOnDatabaseInitialization
-    Outbox kafkaTxnOutbox(KafkaTxnProperties properties, DataSource dataSource, ClientProperties clients)
-            throws SQLException {
+    Outbox kafkaTxnOutbox(KafkaTxnProperties properties, Database database, ClientProperties clients) {
         KafkaTxnProperties.Outbox outbox = properties.outbox();
         Map<String, Object> producer =
                 clients.producerWithoutPartitioner("outbox", "kafka-txn.outbox", outbox.producerProperties());
         Outbox.Builder builder = Outbox.builder(
-                database(properties, dataSource),
+                database,
                 String.valueOf(producer.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG)),
                 String.valueOf(outbox.name()));
         ClientProperties.withoutJsonSettings(
                         producer, outbox.producerProperties().keySet(), "kafka-txn.outbox.producer-properties")
                 .forEach(builder::property);
-        return builder.pollInterval(outbox.pollInterval())
+        Outbox created = builder.pollInterval(outbox.pollInterval())
                 .takeoverAfter(outbox.takeoverAfter())
                 .start();
+        started = created;
+        return created;
     }
 
     /** Lazy, so that only an application that injects the template needs an outbox. */
@@ -104,17 +103,19 @@ public final class DatabaseAutoConfiguration {
     @Lazy
     @DependsOn(REGISTRATION)
     OutboxTemplate kafkaTxnOutboxTemplate(
-            KafkaTxnProperties properties, ObjectProvider<Outbox> outbox, DataSource dataSource) {
+            KafkaTxnProperties properties, @Qualifier(OUTBOX) ObjectProvider<Outbox> outbox, DataSource dataSource) {
         if (properties.outbox().name() == null) {
             throw new IllegalArgumentException("the OutboxTemplate needs an outbox: set " + OUTBOX_NAME
                     + " to a name that all instances of this application share, such as shop-outbox");
         }
-        return new OutboxTemplate(outbox.getObject(), dataSource);
+        // If an entity listener injects the template, JPA is not ready yet. An outbox that Spring creates now would be
+        // closed after JPA, and could not send the remaining records.
+        return new OutboxTemplate(() -> Objects.requireNonNullElseGet(started, outbox::getObject), dataSource);
     }
 
     @Bean
     @ConditionalOnProperty(OUTBOX_NAME)
-    MeterBinder kafkaTxnOutboxMeter(ObjectProvider<Outbox> outbox) {
+    MeterBinder kafkaTxnOutboxMeter(@Qualifier(OUTBOX) ObjectProvider<Outbox> outbox) {
         return registry -> Gauge.builder(
                         "kafka.txn.outbox.failing",
                         () -> outbox.getObject().failure().isPresent() ? 1 : 0)
@@ -128,7 +129,7 @@ public final class DatabaseAutoConfiguration {
     static class HealthConfiguration {
         @Bean
         @ConditionalOnEnabledHealthIndicator("kafkatxnoutbox")
-        HealthIndicator kafkaTxnOutboxHealthIndicator(Outbox outbox) {
+        HealthIndicator kafkaTxnOutboxHealthIndicator(@Qualifier(OUTBOX) Outbox outbox) {
             return () ->
                     outbox.failure().map(Health::down).orElseGet(Health::up).build();
         }

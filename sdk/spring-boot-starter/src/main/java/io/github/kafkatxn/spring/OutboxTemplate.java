@@ -3,6 +3,7 @@ package io.github.kafkatxn.spring;
 import io.github.kafkatxn.jdbc.Outbox;
 import io.github.kafkatxn.processor.Topic;
 import java.sql.SQLSyntaxErrorException;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.jspecify.annotations.Nullable;
@@ -15,11 +16,11 @@ import org.springframework.jdbc.core.JdbcTemplate;
  * Spring rolls the transaction back. The bean needs {@code kafka-txn.outbox.name}. Thread-safe.
  */
 public final class OutboxTemplate {
-    private final Outbox outbox;
+    private final Supplier<Outbox> outbox;
     private final DataSource dataSource;
     private final JdbcTemplate jdbc;
 
-    OutboxTemplate(Outbox outbox, DataSource dataSource) {
+    OutboxTemplate(Supplier<Outbox> outbox, DataSource dataSource) {
         this.outbox = outbox;
         this.dataSource = dataSource;
         this.jdbc = new JdbcTemplate(dataSource);
@@ -39,7 +40,8 @@ public final class OutboxTemplate {
      * @param <K> key type
      * @param <V> value type
      * @throws IllegalStateException if this thread has no open transaction of the primary {@code DataSource}, for
-     *     example in {@code TransactionSynchronization.afterCommit}
+     *     example in {@code TransactionSynchronization.afterCommit}; or if the {@code Database} bean has another
+     *     {@code DataSource}
      * @throws RuntimeException if the record cannot be serialized or stored
      */
     public <K, V> void send(Topic<K, V> topic, @Nullable K key, @Nullable V value) {
@@ -61,10 +63,17 @@ public final class OutboxTemplate {
                                 + " Call it in a @Transactional method that uses the JdbcTransactionManager or"
                                 + " JpaTransactionManager bean of this DataSource. A listener or synchronization must call it"
                                 + " before the commit"));
+        Outbox target = outbox.get();
+        Object relayed = TransactionManagers.resourceKey(target.dataSource().orElse(dataSource));
+        if (!relayed.equals(TransactionManagers.resourceKey(dataSource))) {
+            throw new IllegalStateException("OutboxTemplate writes to the primary DataSource, but the relay reads the"
+                    + " Database bean, which has another DataSource. Declare a @Primary Database bean for the primary"
+                    + " DataSource");
+        }
         transaction.writeEntities();
         jdbc.execute((ConnectionCallback<Boolean>) connection -> {
             try {
-                outbox.send(connection, topic, record);
+                target.send(connection, topic, record);
             } catch (SQLSyntaxErrorException e) {
                 // JdbcTemplate would replace the message with "bad SQL grammar".
                 throw new InvalidDataAccessResourceUsageException(e.getMessage(), e);

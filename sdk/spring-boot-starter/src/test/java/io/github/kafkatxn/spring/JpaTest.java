@@ -26,6 +26,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -126,18 +128,29 @@ class JpaTest {
         });
     }
 
-    /** Spring creates the listener, and thus the outbox, while it creates the transaction manager of JPA. */
-    @Test
-    void anEntityListenerMayInjectTheOutbox(ReferenceCluster kafka) {
-        application(kafka).withPropertyValues("kafka-txn.outbox.name=outbox").run(context -> {
-            EntityManager entities =
-                    SharedEntityManagerCreator.createSharedEntityManager(context.getBean(EntityManagerFactory.class));
+    /** Spring creates the listener, and thus the template, while it creates the transaction manager of JPA. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anEntityListenerMayInjectTheOutbox(boolean deferred, ReferenceCluster kafka) {
+        application(kafka)
+                .withPropertyValues(
+                        "kafka-txn.outbox.name=outbox",
+                        "kafka-txn.outbox.poll-interval=1s",
+                        "spring.jpa.defer-datasource-initialization=" + deferred)
+                .run(context -> {
+                    EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(
+                            context.getBean(EntityManagerFactory.class));
+                    TransactionTemplate transaction = context.getBean(TransactionTemplate.class);
 
-            context.getBean(TransactionTemplate.class).executeWithoutResult(status -> entities.persist(new Receipt()));
+                    transaction.executeWithoutResult(status -> entities.persist(new Receipt()));
+                    eventually().until(() -> !kafka.records("orders").isEmpty());
+                    transaction.executeWithoutResult(
+                            status -> context.getBean(OutboxTemplate.class).send(ORDERS, "k", "before the stop"));
+                });
 
-            eventually().until(() -> !kafka.records("orders").isEmpty());
-            assertThat(kafka.records("orders")).extracting(TopicRecord::value).containsExactly("receipt");
-        });
+        assertThat(kafka.records("orders"))
+                .extracting(TopicRecord::value)
+                .containsExactly("receipt", "before the stop");
     }
 
     private static ApplicationContextRunner application(ReferenceCluster kafka) {

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.jdbc.Database;
+import io.github.kafkatxn.jdbc.Outbox;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.TransactionPool;
 import io.micrometer.core.instrument.Gauge;
@@ -60,11 +61,27 @@ class OutboxTest {
             withoutName.withPropertyValues("kafka-txn.outbox.name=" + shop.name);
 
     @Test
-    void theRelayReadsThePrimaryDataSourceEvenIfTheApplicationHasAnotherDatabase() {
+    void theTemplateRejectsARecordIfTheRelayReadsAnotherDatabase() {
         application
                 .withBean("reporting", Database.class, () -> Database.of(DataSourcesTest.newDatabase()))
                 .run(context -> {
                     Database.of(context.getBean(DataSource.class)).createTables();
+
+                    assertThatThrownBy(() -> send(context, shop.orders, "order"))
+                            .hasMessageContaining("Declare a @Primary Database bean");
+                });
+    }
+
+    @Test
+    void theApplicationMayHaveASecondOutbox() {
+        Database billing = Database.of(DataSourcesTest.newDatabase());
+        application
+                .withBean(
+                        "billingOutbox",
+                        Outbox.class,
+                        () -> Outbox.builder(billing, KAFKA.bootstrapServers(), shop.name + "-billing")
+                                .start())
+                .run(context -> {
                     send(context, shop.orders, "order");
                     shop.awaitValues(shop.orders, "order");
                 });
