@@ -63,8 +63,8 @@ final class CollectedOutputs implements Outputs {
         try {
             String name = topic.name();
             TopicSerdes.OfTopic<K, V> serdes = worker.outputSerdes.of(topic);
-            byte[] keyBytes = RecordData.serialize(serdes.key().serializer(), name, headers, key);
-            byte[] valueBytes = RecordData.serialize(serdes.value().serializer(), name, headers, value);
+            byte[] keyBytes = RecordData.serialize(serdes.keySerializer(), name, headers, key);
+            byte[] valueBytes = RecordData.serialize(serdes.valueSerializer(), name, headers, value);
             OutputTopics topics = worker.lane.outputTopics;
             Integer chosen = partition == null && topics.producerPartitions(name)
                     ? null

@@ -4,6 +4,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.serialization.Serde;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A topic with the types of its records. Immutable; usually a constant that every transform shares.
@@ -13,7 +14,8 @@ import org.apache.kafka.common.serialization.Serde;
  * }</pre>
  *
  * <p>A processor makes its own serdes from the suppliers, for each thread that runs transforms. It configures them with
- * the properties of its clients and closes them when it stops. A serde is therefore never used by two threads.
+ * the properties of its clients and closes them when it stops. A serde is therefore never used by two threads. If you
+ * create a topic with new suppliers for each record, the processor also creates new serdes for each record.
  *
  * @param <K> key type
  * @param <V> value type
@@ -62,6 +64,20 @@ public final class Topic<K, V> {
     /** {@return a new serde for values, which the caller configures and closes} */
     public Serde<V> newValueSerde() {
         return valueSerde.get();
+    }
+
+    /** {@return whether the other topic has the same name and the same suppliers of serdes} */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Topic<?, ?> topic
+                && name.equals(topic.name)
+                && keySerde.equals(topic.keySerde)
+                && valueSerde.equals(topic.valueSerde);
+    }
+
+    @Override
+    public int hashCode() {
+        return name.hashCode();
     }
 
     /** {@return the name of the topic} */

@@ -2,21 +2,25 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.RecordData;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.Serde;
+import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
 
 /** The serdes of one worker, created when they are first needed. Only the worker's thread may use them. */
 final class TopicSerdes implements AutoCloseable {
-    /**
-     * An application may create a new {@link Topic} object for each record. The oldest serdes are closed when there are
-     * this many.
-     */
+    /** An application may create a new {@link Topic} for each record, so the oldest serdes are closed at a limit. */
     private static final int MAX_TOPICS = 1_000;
+
+    /** The limit for topics with the same name. An application may have one for each type of its events. */
+    private static final int MAX_WITH_SAME_NAME = 50;
 
     private final Map<String, Object> properties;
 
@@ -38,8 +42,42 @@ final class TopicSerdes implements AutoCloseable {
         }
     }
 
-    /** The serdes of one topic. */
-    record OfTopic<K, V>(Serde<K> key, Serde<V> value) {
+    /**
+     * The serdes of one topic. Asks each serde only once for its serializer or deserializer, because it may create a
+     * new one at each call. It may also support only one of them.
+     */
+    static final class OfTopic<K, V> {
+        private final Serde<K> key;
+        private final Serde<V> value;
+        private @Nullable Serializer<K> keySerializer;
+        private @Nullable Serializer<V> valueSerializer;
+        private @Nullable Deserializer<K> keyDeserializer;
+        private @Nullable Deserializer<V> valueDeserializer;
+
+        OfTopic(Serde<K> key, Serde<V> value) {
+            this.key = key;
+            this.value = value;
+        }
+
+        Serializer<K> keySerializer() {
+            keySerializer = keySerializer != null ? keySerializer : key.serializer();
+            return keySerializer;
+        }
+
+        Serializer<V> valueSerializer() {
+            valueSerializer = valueSerializer != null ? valueSerializer : value.serializer();
+            return valueSerializer;
+        }
+
+        private Deserializer<K> keyDeserializer() {
+            keyDeserializer = keyDeserializer != null ? keyDeserializer : key.deserializer();
+            return keyDeserializer;
+        }
+
+        private Deserializer<V> valueDeserializer() {
+            valueDeserializer = valueDeserializer != null ? valueDeserializer : value.deserializer();
+            return valueDeserializer;
+        }
 
         /**
          * Deserializes a copy of a record: a deserializer or transform may change the bytes and headers it receives,
@@ -59,8 +97,8 @@ final class TopicSerdes implements AutoCloseable {
                     record.timestampType(),
                     record.serializedKeySize(),
                     record.serializedValueSize(),
-                    keyBytes == null ? null : key.deserializer().deserialize(record.topic(), headers, keyBytes),
-                    valueBytes == null ? null : value.deserializer().deserialize(record.topic(), headers, valueBytes),
+                    keyBytes == null ? null : keyDeserializer().deserialize(record.topic(), headers, keyBytes),
+                    valueBytes == null ? null : valueDeserializer().deserialize(record.topic(), headers, valueBytes),
                     headers,
                     record.leaderEpoch(),
                     record.deliveryCount());
@@ -77,15 +115,22 @@ final class TopicSerdes implements AutoCloseable {
     <K, V> OfTopic<K, V> of(Topic<K, V> topic) {
         OfTopic<?, ?> known = all.get(topic);
         if (known == null) {
-            if (all.size() == MAX_TOPICS) {
-                Iterator<OfTopic<?, ?>> oldest = all.values().iterator();
-                oldest.next().close();
-                oldest.remove();
+            List<Topic<?, ?>> sameName = all.keySet().stream()
+                    .filter(other -> other.name().equals(topic.name()))
+                    .toList();
+            if (sameName.size() == MAX_WITH_SAME_NAME) {
+                close(sameName.get(0));
+            } else if (all.size() == MAX_TOPICS) {
+                close(all.keySet().iterator().next());
             }
             known = create(topic);
             all.put(topic, known);
         }
         return (OfTopic<K, V>) known;
+    }
+
+    private void close(Topic<?, ?> topic) {
+        Objects.requireNonNull(all.remove(topic)).close();
     }
 
     private <K, V> OfTopic<K, V> create(Topic<K, V> topic) {

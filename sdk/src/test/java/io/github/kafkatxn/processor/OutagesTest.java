@@ -4,6 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.internal.client.OutageExceptions;
+import io.github.resilience4j.bulkhead.Bulkhead;
+import io.github.resilience4j.bulkhead.BulkheadFullException;
+import io.github.resilience4j.circuitbreaker.CallNotPermittedException;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import io.github.resilience4j.ratelimiter.RateLimiter;
+import io.github.resilience4j.ratelimiter.RequestNotPermitted;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -46,6 +52,9 @@ class OutagesTest {
                 new TimeoutException("the schema registry has answered with 503"),
                 new DisconnectException("the schema registry has answered with 502"),
                 new ThrottlingQuotaExceededException("the schema registry has answered with 429"),
+                CallNotPermittedException.createCallNotPermittedException(CircuitBreaker.ofDefaults("bank")),
+                BulkheadFullException.createBulkheadFullException(Bulkhead.ofDefaults("bank")),
+                RequestNotPermitted.createRequestNotPermitted(RateLimiter.ofDefaults("bank")),
                 new SQLTransientConnectionException("no connection in the pool"),
                 new SQLException("Connection is closed"),
                 new SQLException("canceling statement due to statement timeout", "57014"),

@@ -149,7 +149,7 @@ public final class Job {
             producer.start(arguments.rate());
             faults.run();
             if (arguments.seconds() > 0) {
-                runAtFullSpeed(producer);
+                runAtFullSpeed(producer, faults);
             }
         } finally {
             sent = producer.stop();
@@ -159,14 +159,17 @@ public final class Job {
         console.line("all rows have come out; stopping the instances");
     }
 
-    private void runAtFullSpeed(RowProducer producer) {
+    private void runAtFullSpeed(RowProducer producer, JobFaults faults) {
         console.line("no more faults; " + arguments.seconds() + " s at full speed");
         long start = System.nanoTime();
         int before = outputs.different();
+        int nextRow = outputs.complete() + 1;
         producer.fullSpeed();
         signal.pause(Duration.ofSeconds(arguments.seconds()));
+        // On a busy machine, the first commit can take longer than these seconds.
+        faults.awaitOutputs(nextRow);
         double seconds = (System.nanoTime() - start) / 1e9;
-        recordsPerSecond = (long) ((outputs.different() - before) / seconds);
+        recordsPerSecond = (long) Math.ceil((outputs.different() - before) / seconds);
     }
 
     private boolean printResult() {

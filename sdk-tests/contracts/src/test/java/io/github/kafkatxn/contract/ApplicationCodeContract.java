@@ -36,7 +36,9 @@ import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.serialization.Deserializer;
+import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
@@ -522,7 +524,32 @@ abstract class ApplicationCodeContract extends ProcessorContract {
         }));
 
         assertCopied(topics);
-        assertThat(most.get()).isBetween(1, 1_000);
+        assertThat(most.get()).isBetween(1, 50);
+    }
+
+    /** The serde creates a serializer at each call, and the transform creates an equal topic for each record. */
+    @Test
+    void aWorkerUsesOneSerializerForAllRecords() {
+        Topics topics = topics(1);
+        feed(topics, 0, 20);
+        AtomicInteger created = new AtomicInteger();
+        Supplier<Serde<String>> serde =
+                () -> new Serdes.WrapperSerde<>(new StringSerializer(), new StringDeserializer()) {
+                    @Override
+                    public Serializer<String> serializer() {
+                        created.incrementAndGet();
+                        return new StringSerializer();
+                    }
+                };
+
+        start(withDefaults(topics)
+                .on(
+                        topics.input(),
+                        (record, outputs) ->
+                                outputs.send(Topic.of(topics.out(), serde, serde), record.key(), record.value())));
+
+        assertCopied(topics);
+        assertThat(created).as("one for keys, one for values").hasValue(2);
     }
 
     /** Counts the serdes that are not closed. */

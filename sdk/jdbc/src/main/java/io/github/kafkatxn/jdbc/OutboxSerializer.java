@@ -11,6 +11,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Serde;
+import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +26,13 @@ final class OutboxSerializer implements AutoCloseable {
     /** By name, because an application may create a new {@link Topic} object for each record. */
     private final Map<String, AtomicReference<@Nullable TopicSerdes<?, ?>>> topics = new ConcurrentHashMap<>();
 
-    private record TopicSerdes<K, V>(Topic<K, V> topic, Serde<K> key, Serde<V> value) {}
+    /** Keeps the serializers too, because a serde may create a new one at each call. */
+    private record TopicSerdes<K, V>(
+            Topic<K, V> topic,
+            Serde<K> key,
+            Serde<V> value,
+            Serializer<K> keySerializer,
+            Serializer<V> valueSerializer) {}
 
     OutboxSerializer(Map<String, Object> properties) {
         this.properties = properties;
@@ -47,8 +54,8 @@ final class OutboxSerializer implements AutoCloseable {
         var slot = topics.computeIfAbsent(name, absent -> new AtomicReference<>());
         synchronized (slot) {
             TopicSerdes<K, V> serdes = serdes(topic, slot);
-            key = RecordData.serialize(serdes.key.serializer(), name, headers, record.key());
-            value = RecordData.serialize(serdes.value.serializer(), name, headers, record.value());
+            key = RecordData.serialize(serdes.keySerializer, name, headers, record.key());
+            value = RecordData.serialize(serdes.valueSerializer, name, headers, record.value());
         }
         byte[] encoded = RecordCodec.encode(
                 new ProducerRecord<>(name, record.partition(), record.timestamp(), key, value, headers));
@@ -60,15 +67,17 @@ final class OutboxSerializer implements AutoCloseable {
         return encoded;
     }
 
-    @SuppressWarnings("unchecked") // The serdes belong to the same Topic object.
+    @SuppressWarnings("unchecked") // The serdes belong to an equal Topic.
     private <K, V> TopicSerdes<K, V> serdes(Topic<K, V> topic, AtomicReference<@Nullable TopicSerdes<?, ?>> slot) {
         TopicSerdes<?, ?> known = slot.get();
-        if (known != null && known.topic == topic) {
+        if (known != null && known.topic.equals(topic)) {
             return (TopicSerdes<K, V>) known;
         }
-        TopicSerdes<K, V> created = new TopicSerdes<>(topic, topic.newKeySerde(), topic.newValueSerde());
-        created.key.configure(properties, true);
-        created.value.configure(properties, false);
+        Serde<K> key = topic.newKeySerde();
+        Serde<V> value = topic.newValueSerde();
+        key.configure(properties, true);
+        value.configure(properties, false);
+        TopicSerdes<K, V> created = new TopicSerdes<>(topic, key, value, key.serializer(), value.serializer());
         close(slot.getAndSet(created));
         return created;
     }

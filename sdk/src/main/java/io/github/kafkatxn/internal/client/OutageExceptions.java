@@ -43,6 +43,22 @@ public final class OutageExceptions {
             "(org\\.springframework\\.web|feign)\\..*\\$(TooManyRequests|BadGateway|ServiceUnavailable|GatewayTimeout)"
                     + "|jakarta\\.ws\\.rs\\.ServiceUnavailableException");
 
+    /**
+     * The exceptions of Netty, which Spring's WebClient uses, for a broken connection or a timeout. Also those of
+     * Resilience4j for a call that it has not made.
+     */
+    private static final Set<String> NETTY_AND_RESILIENCE4J = Set.of(
+            "io.netty.handler.timeout.ReadTimeoutException",
+            "io.netty.handler.timeout.WriteTimeoutException",
+            "io.netty.channel.unix.Errors$NativeIoException",
+            "reactor.netty.http.client.PrematureCloseException",
+            "io.github.resilience4j.circuitbreaker.CallNotPermittedException",
+            "io.github.resilience4j.bulkhead.BulkheadFullException",
+            "io.github.resilience4j.ratelimiter.RequestNotPermitted");
+
+    /** Apache's client throws these for an error status, an invalid URL or a redirect loop. */
+    private static final Set<String> HTTP_RECORD_ERRORS = Set.of("HttpResponseException", "ClientProtocolException");
+
     /** Spring Data translates the timeouts and connection errors of Redis, MongoDB and other stores to these. */
     private static final Set<String> SPRING_DATA = Set.of(
             "org.springframework.dao.QueryTimeoutException",
@@ -72,6 +88,7 @@ public final class OutageExceptions {
                 || exception instanceof SQLRecoverableException
                 || isSchemaRegistryOutage(exception)
                 || HTTP_STATUSES.matcher(exception.getClass().getName()).matches()
+                || NETTY_AND_RESILIENCE4J.contains(exception.getClass().getName())
                 || isSpringDataOutage(exception)
                 || (exception instanceof IOException && isHttpClientOutage(exception))
                 || (exception instanceof SQLException sql && (hasState(sql, SQL_STATES) || isClosedByPool(sql)));
@@ -91,10 +108,10 @@ public final class OutageExceptions {
      */
     private static boolean isHttpClientOutage(Throwable exception) {
         StackTraceElement[] trace = exception.getStackTrace();
-        // A response with an error status, or a response that the application cannot read, is no outage.
-        boolean isResponse = exception.getClass().getSimpleName().equals("HttpResponseException")
+        // A response that the application cannot read is no outage either.
+        boolean ofRecord = HTTP_RECORD_ERRORS.contains(exception.getClass().getSimpleName())
                 || exception.getCause() instanceof RuntimeException;
-        return !isResponse && trace.length > 0 && HTTP_CLIENTS.stream().anyMatch(trace[0].getClassName()::startsWith);
+        return !ofRecord && trace.length > 0 && HTTP_CLIENTS.stream().anyMatch(trace[0].getClassName()::startsWith);
     }
 
     /** Uses reflection, because the client of Confluent's schema registry is not a dependency. */
