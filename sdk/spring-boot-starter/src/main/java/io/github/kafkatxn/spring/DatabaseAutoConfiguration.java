@@ -8,12 +8,15 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -28,6 +31,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Scope;
 import org.springframework.core.Ordered;
 
 /**
@@ -98,19 +102,29 @@ public final class DatabaseAutoConfiguration {
         return created;
     }
 
-    /** Lazy, so that only an application that injects the template needs an outbox. */
+    /**
+     * Each bean receives its own template, and Spring creates the outbox before that bean. So the tables exist when the
+     * bean starts, and the relay still runs when it stops.
+     */
     @Bean
-    @Lazy
+    @Scope(BeanDefinition.SCOPE_PROTOTYPE)
     @DependsOn(REGISTRATION)
     OutboxTemplate kafkaTxnOutboxTemplate(
-            KafkaTxnProperties properties, @Qualifier(OUTBOX) ObjectProvider<Outbox> outbox, DataSource dataSource) {
+            KafkaTxnProperties properties,
+            @Qualifier(OUTBOX) ObjectProvider<Outbox> outbox,
+            DataSource dataSource,
+            ConfigurableListableBeanFactory beans) {
         if (properties.outbox().name() == null) {
             throw new IllegalArgumentException("the OutboxTemplate needs an outbox: set " + OUTBOX_NAME
                     + " to a name that all instances of this application share, such as shop-outbox");
         }
-        // If an entity listener injects the template, JPA is not ready yet. An outbox that Spring creates now would be
-        // closed after JPA, and could not send the remaining records.
-        return new OutboxTemplate(() -> Objects.requireNonNullElseGet(started, outbox::getObject), dataSource);
+        Supplier<Outbox> target = () -> Objects.requireNonNullElseGet(started, outbox::getObject);
+        // An entity listener must not create the outbox. Spring would close it after JPA, which the relay needs.
+        if (TransactionManagers.isCreatingJpa(beans)) {
+            return new OutboxTemplate(target, dataSource);
+        }
+        Outbox ready = target.get();
+        return new OutboxTemplate(() -> ready, dataSource);
     }
 
     @Bean

@@ -68,7 +68,7 @@ public final class OutboxTemplate {
         if (!relayed.equals(TransactionManagers.resourceKey(dataSource))) {
             throw new IllegalStateException("OutboxTemplate writes to the primary DataSource, but the relay reads the"
                     + " Database bean, which has another DataSource. Declare a @Primary Database bean for the primary"
-                    + " DataSource");
+                    + " DataSource, and add @Qualifier wherever you inject the other Database bean");
         }
         transaction.writeEntities();
         jdbc.execute((ConnectionCallback<Boolean>) connection -> {

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -16,11 +17,13 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.kafka.transaction.KafkaTransactionManager;
+import org.springframework.orm.jpa.AbstractEntityManagerFactoryBean;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -105,6 +108,14 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
                                 + " can choose one. Change the rows of other tenants with SQL");
             }
         }
+    }
+
+    /** {@return whether Spring is creating an entity manager factory now, and thus its entity listeners} */
+    static boolean isCreatingJpa(ConfigurableListableBeanFactory beans) {
+        return HAS_JPA
+                && Stream.of(beans.getBeanNamesForType(AbstractEntityManagerFactoryBean.class, true, false))
+                        .map(BeanFactoryUtils::transformedBeanName)
+                        .anyMatch(beans::isCurrentlyInCreation);
     }
 
     private static boolean hasTenants(Object factory) {

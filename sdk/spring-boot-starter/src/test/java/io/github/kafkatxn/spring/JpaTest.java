@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.internal.client.Causes;
+import io.github.kafkatxn.internal.client.OutageExceptions;
 import io.github.kafkatxn.jdbc.Database;
 import io.github.kafkatxn.jdbc.JdbcTransform;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
@@ -97,6 +99,25 @@ class JpaTest {
 
             assertThat(audited).containsExactly("15");
             assertThat(failedAtCommit).isEmpty();
+        });
+    }
+
+    @Test
+    void aTransactionTimeoutThatHibernateDetectsIsAnOutage(ReferenceCluster kafka) {
+        application(kafka).run(context -> {
+            EntityManager entities = createWallet(context);
+            TransactionTemplate late = new TransactionTemplate(context.getBean(JpaTransactionManager.class));
+            late.setTimeout(1);
+
+            RuntimeException thrown = call(late, () -> {
+                        while (true) {
+                            entities.clear();
+                            entities.find(Wallet.class, 1);
+                        }
+                    })
+                    .orElseThrow();
+
+            assertThat(Causes.of(thrown)).anyMatch(OutageExceptions::isOutage);
         });
     }
 

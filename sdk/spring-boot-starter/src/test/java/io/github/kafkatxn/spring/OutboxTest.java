@@ -21,6 +21,7 @@ import org.apache.kafka.clients.producer.RoundRobinPartitioner;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.Status;
@@ -70,6 +71,28 @@ class OutboxTest {
                     assertThatThrownBy(() -> send(context, shop.orders, "order"))
                             .hasMessageContaining("Declare a @Primary Database bean");
                 });
+    }
+
+    @Test
+    void aBeanMaySendWhileItStops() {
+        application
+                .withBean("topic", String.class, shop.orders::name)
+                .withBean(Farewell.class)
+                .run(context -> {
+                    send(context, shop.orders, "order");
+                    shop.awaitValues(shop.orders, "order");
+                });
+
+        assertThat(shop.values(shop.orders)).containsExactly("order", "last");
+    }
+
+    record Farewell(OutboxTemplate outbox, PlatformTransactionManager manager, String topic) implements DisposableBean {
+        @Override
+        public void destroy() {
+            new TransactionTemplate(manager)
+                    .executeWithoutResult(
+                            status -> outbox.send(Topic.of(topic, Serdes::String, Serdes::String), "k", "last"));
+        }
     }
 
     @Test

@@ -90,6 +90,7 @@ public final class OutageExceptions {
                 || HTTP_STATUSES.matcher(exception.getClass().getName()).matches()
                 || NETTY_AND_RESILIENCE4J.contains(exception.getClass().getName())
                 || isSpringDataOutage(exception)
+                || isHibernateTimeout(exception)
                 || (exception instanceof IOException && isHttpClientOutage(exception))
                 || (exception instanceof SQLException sql && (hasState(sql, SQL_STATES) || isClosedByPool(sql)));
     }
@@ -108,10 +109,13 @@ public final class OutageExceptions {
      */
     private static boolean isHttpClientOutage(Throwable exception) {
         StackTraceElement[] trace = exception.getStackTrace();
-        // A response that the application cannot read is no outage either.
-        boolean ofRecord = HTTP_RECORD_ERRORS.contains(exception.getClass().getSimpleName())
-                || exception.getCause() instanceof RuntimeException;
-        return !ofRecord && trace.length > 0 && HTTP_CLIENTS.stream().anyMatch(trace[0].getClassName()::startsWith);
+        // An error status, an invalid URL or a response that the application cannot read is not an outage.
+        boolean causedByRecord =
+                HTTP_RECORD_ERRORS.contains(exception.getClass().getSimpleName())
+                        || exception.getCause() instanceof RuntimeException;
+        return !causedByRecord
+                && trace.length > 0
+                && HTTP_CLIENTS.stream().anyMatch(trace[0].getClassName()::startsWith);
     }
 
     /** Uses reflection, because the client of Confluent's schema registry is not a dependency. */
@@ -131,6 +135,12 @@ public final class OutageExceptions {
         return Stream.<Class<?>>iterate(exception.getClass(), Objects::nonNull, Class::getSuperclass)
                         .anyMatch(type -> SPRING_DATA.contains(type.getName()))
                 && Causes.of(exception).noneMatch(SQLException.class::isInstance);
+    }
+
+    /** Hibernate has no exception class for the timeout of a transaction. */
+    private static boolean isHibernateTimeout(Throwable exception) {
+        return exception.getClass().getName().equals("org.hibernate.TransactionException")
+                && "transaction timeout expired".equalsIgnoreCase(exception.getMessage());
     }
 
     private static boolean hasState(SQLException exception, List<String> prefixes) {
