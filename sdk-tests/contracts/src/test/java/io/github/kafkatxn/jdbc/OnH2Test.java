@@ -240,11 +240,10 @@ class OnH2Test extends DatabaseContract {
             shop.send(outbox, List.of("b"));
 
             Shop.await(() -> !log.lines("has lost records or was created again").isEmpty());
-            Shop.await(() -> {
-                shop.execute("UPDATE #relay SET owner_id = NULL");
-                return outbox.failure().toString().contains("cleanup.policy=delete");
-            });
             outbox.close();
+            Outbox restarted = shop.outbox(shop.database);
+            Shop.await(() -> restarted.failure().toString().contains("cleanup.policy=delete"));
+            restarted.close();
             assertThat(log.lines("was closed while its relay was failing")).hasSize(1);
         }
     }
