@@ -283,7 +283,7 @@ final class Settings {
         ProducerSettings.Builder producer = ProducerSettings.builder()
                 .transactionalId(name)
                 .properties(properties)
-                .callTimeout(callTimeout(properties));
+                .callTimeout(callTimeout(ConfigVariables.resolve(properties)));
         builder.transactionListeners.forEach(producer::listener);
         return producer.build();
     }

@@ -231,7 +231,7 @@ final class ShareInput implements Input {
         }
         if (!deliveredOften.isEmpty() && acquired.size() == deliveredOften.size() && inTransaction.isEmpty()) {
             BufferedRecord next = deliveredOften.removeFirst();
-            if (!deliveredOften.isEmpty() && warnings.allows(next.queue.partition.topic())) {
+            if (!deliveredOften.isEmpty() && warnings.allows("delivered often")) {
                 LOG.warn(
                         "{}: the broker has delivered {} {} times, so the lane processes it and {} other records one at"
                                 + " a time. If a record reaches maxDeliveries={}, it becomes a dead letter. If restarts"

@@ -97,8 +97,9 @@ record PositionTopic(String name, Map<String, Object> client) {
             if (!policy.equals(TopicConfig.CLEANUP_POLICY_COMPACT)) {
                 throw new ConfigException(
                         "The relay stores its position in the topic " + name + ", which has cleanup.policy=" + policy
-                                + ". If an application uses this topic, give the outbox another name. Otherwise set the policy to"
-                                + " compact. Brokers can create the topic with their defaults if it is deleted while a relay runs");
+                                + ". If an application uses this topic, give the outbox another name."
+                                + " Otherwise set the policy to compact. If the topic is deleted while a relay runs,"
+                                + " the brokers can create it again with their defaults");
             }
         }
     }

@@ -8,7 +8,6 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.jspecify.annotations.Nullable;
@@ -118,13 +117,11 @@ public final class DatabaseAutoConfiguration {
             throw new IllegalArgumentException("the OutboxTemplate needs an outbox: set " + OUTBOX_NAME
                     + " to a name that all instances of this application share, such as shop-outbox");
         }
-        Supplier<Outbox> target = () -> Objects.requireNonNullElseGet(started, outbox::getObject);
         // An entity listener must not create the outbox. Spring would close it after JPA, which the relay needs.
-        if (TransactionManagers.isCreatingJpa(beans)) {
-            return new OutboxTemplate(target, dataSource);
+        if (!TransactionManagers.isCreatingJpa(beans)) {
+            outbox.getObject();
         }
-        Outbox ready = target.get();
-        return new OutboxTemplate(() -> ready, dataSource);
+        return new OutboxTemplate(() -> Objects.requireNonNullElseGet(started, outbox::getObject), dataSource);
     }
 
     @Bean

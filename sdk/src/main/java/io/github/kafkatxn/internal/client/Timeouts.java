@@ -17,34 +17,32 @@ public final class Timeouts {
         if (properties.containsKey(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG)) {
             return;
         }
-        long linger = millis(properties, ProducerConfig.LINGER_MS_CONFIG);
+        Map<String, Object> given = ConfigVariables.resolve(properties);
+        long linger = millis(given, ProducerConfig.LINGER_MS_CONFIG);
         // request.timeout.ms defaults to half of the delivery timeout, and linger.ms must fit into the other half.
         long request = properties.containsKey(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
-                ? millis(properties, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
+                ? millis(given, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
                 : linger;
+        long delivery = millis(given, ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG);
         // Without a value, the delivery timeout is 7.5 s, and grows if a processor doubles the transaction timeout.
-        if (linger + request > 7_500) {
+        if (linger + request > 7_500 && !given.containsKey(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG)) {
             long withRetry = Math.min(30_000, 2 * request);
-            properties.putIfAbsent(
-                    ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, Long.toString(Math.max(linger + request, withRetry)));
+            delivery = Math.max(linger + request, withRetry);
+            properties.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, Long.toString(delivery));
         }
-        long delivery = millis(properties, ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG);
         properties.put(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, Long.toString(Math.max(10_000, delivery)));
     }
 
     /**
      * Reads a timeout.
      *
-     * @param properties the properties of the application; their values can be variables
+     * @param properties the properties of the application, after {@link ConfigVariables#resolve}
      * @param name the name of the timeout
      * @return its value in milliseconds, or 1 if it is not set
      * @throws IllegalArgumentException if the value is not a number from 0 to {@link Integer#MAX_VALUE}
      */
     public static long millis(Map<String, Object> properties, String name) {
-        String value = ConfigVariables.resolve(properties)
-                .getOrDefault(name, 1)
-                .toString()
-                .trim();
+        String value = properties.getOrDefault(name, 1).toString().trim();
         if (!value.matches("\\d{1,10}") || Long.parseLong(value) > Integer.MAX_VALUE) {
             throw new IllegalArgumentException(name + "=" + value + " must be from 0 to " + Integer.MAX_VALUE + " ms");
         }
