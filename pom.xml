@@ -245,6 +245,8 @@
           <configuration>
             <argLine>${surefire.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <!-- The tests provoke thousands of warnings. They are in target/surefire-reports/*-output.txt. -->
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <!-- Most tests wait for brokers, so several JVMs, each with brokers of its own, take much less time. -->
             <forkCount>${surefire.forks}</forkCount>
             <!-- Starts the longest classes early, so that no JVM runs alone at the end. -->

@@ -15,3 +15,8 @@ jobs:
           java-version: 17
           cache: maven
       - run: .ci/run
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: test-logs
+          path: '**/target/*-reports/*.txt'
