@@ -160,6 +160,10 @@ final class TopicRecords {
                 throw new AssertionError(
                         lag.isEmpty()
                                 ? "group " + group + " has neither members nor committed offsets after " + MAX_WAIT
+                                        + ". Check the group id, and start its consumers. The cluster has the groups "
+                                        + state.groups().stream()
+                                                .map(ClusterState.Group::id)
+                                                .toList()
                                 : "group " + group + " still has unprocessed records after " + MAX_WAIT + ": " + lag);
             }
             pause();

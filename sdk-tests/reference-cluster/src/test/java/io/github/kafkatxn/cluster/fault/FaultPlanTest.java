@@ -192,6 +192,7 @@ class FaultPlanTest {
         assertThatThrownBy(() -> faults.on(ApiKey.END_TXN).answerAsOfNow()).hasMessageContaining("not for EndTxn");
         assertThatThrownBy(() -> faults.on(ApiKey.END_TXN).times(0)).hasMessageContaining("1 or more");
         assertThat(faults.rules()).isEmpty();
+        cluster.faults().clear();
     }
 
     @Test

@@ -98,6 +98,11 @@ class KafkaExtensionTest {
     }
 
     @Test
+    void faultWithoutAnEffectFailsATest() {
+        assertThat(failure("faultWithoutEffect")).hasMessageContaining("[on(END_TXN)] have no effect");
+    }
+
+    @Test
     void clusterIsClosedAfterATest() {
         assertThat(failure("failsBefore")).isNotNull();
 
@@ -164,6 +169,12 @@ class KafkaExtensionTest {
         @WithKafka
         void unusedFault(ReferenceCluster cluster) {
             cluster.faults().on(ApiKey.END_TXN).dropAfterHandling();
+        }
+
+        @Test
+        @WithKafka
+        void faultWithoutEffect(ReferenceCluster cluster) {
+            cluster.faults().on(ApiKey.END_TXN).times(3);
         }
 
         @Test

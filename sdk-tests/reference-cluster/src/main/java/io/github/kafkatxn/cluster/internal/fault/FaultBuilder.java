@@ -170,7 +170,7 @@ final class FaultBuilder extends SelectionBuilder<Fault> implements Fault {
 
     @Override
     public FaultRule observe() {
-        return plan.add(new RequestRule(requestFilter(), trigger, plan::drop));
+        return plan.add(this, new RequestRule(requestFilter(), trigger, plan::drop));
     }
 
     private FaultRule insteadOfHandling(String what, ResponseAction action) {
@@ -190,7 +190,7 @@ final class FaultBuilder extends SelectionBuilder<Fault> implements Fault {
     }
 
     private FaultRule rule(String what, RequestRule.Effect effect) {
-        return plan.add(new RequestRule(requestFilter(), trigger, what, effect, plan::drop));
+        return plan.add(this, new RequestRule(requestFilter(), trigger, what, effect, plan::drop));
     }
 
     private Fault trigger(Trigger next) {

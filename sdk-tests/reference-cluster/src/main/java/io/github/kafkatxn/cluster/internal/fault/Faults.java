@@ -12,7 +12,9 @@ import io.github.kafkatxn.cluster.internal.txn.TransactionSteps;
 import io.github.kafkatxn.cluster.internal.wire.MessageFormat;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -26,6 +28,10 @@ public final class Faults implements FaultPlan, RequestInterceptor {
 
     private final List<RequestRule> rules = new CopyOnWriteArrayList<>();
     private final List<AssertionError> failures = new CopyOnWriteArrayList<>();
+
+    /** Faults that the test has begun to describe, but has not given an effect. */
+    private final Map<Object, String> withoutEffect = new ConcurrentHashMap<>();
+
     private final IsolatedNodes isolatedNodes = new IsolatedNodes();
     private final CoordinatorFaults coordinatorFaults = new CoordinatorFaults();
     private final BoundedRequestLog requests;
@@ -61,17 +67,28 @@ public final class Faults implements FaultPlan, RequestInterceptor {
 
     @Override
     public Fault on(ApiKey key) {
-        return new FaultBuilder(this, MessageFormat.of(key.id()), nodes);
+        return expectEffect(new FaultBuilder(this, MessageFormat.of(key.id()), nodes), "on(" + key + ")");
     }
 
     @Override
     public Fault onAny() {
-        return new FaultBuilder(this, Optional.<MessageFormat>empty(), nodes);
+        return expectEffect(new FaultBuilder(this, Optional.<MessageFormat>empty(), nodes), "onAny()");
     }
 
     @Override
     public TransactionFault onTransaction(String transactionalId) {
-        return new TransactionFaultBuilder(coordinatorFaults, transactionalId);
+        return expectEffect(
+                new TransactionFaultBuilder(this, coordinatorFaults, transactionalId),
+                "onTransaction(" + transactionalId + ")");
+    }
+
+    private <B> B expectEffect(B builder, String call) {
+        withoutEffect.put(builder, call);
+        return builder;
+    }
+
+    void receivedEffect(Object builder) {
+        withoutEffect.remove(builder);
     }
 
     @Override
@@ -94,12 +111,18 @@ public final class Faults implements FaultPlan, RequestInterceptor {
     public void clear() {
         rules().forEach(FaultRule::remove);
         failures.clear();
+        withoutEffect.clear();
     }
 
     @Override
     public void verifyUsed() {
         if (!failures.isEmpty()) {
             throw failures.get(0);
+        }
+        if (!withoutEffect.isEmpty()) {
+            throw new AssertionError(
+                    "the faults " + withoutEffect.values()
+                            + " have no effect. End each chain of calls with a method that returns a FaultRule, such as dropAfterHandling()");
         }
         List<Rule> unused =
                 new ArrayList<>(rules.stream().filter(Rule::isUnused).toList());
@@ -117,7 +140,8 @@ public final class Faults implements FaultPlan, RequestInterceptor {
         return image.get();
     }
 
-    RequestRule add(RequestRule rule) {
+    RequestRule add(FaultBuilder builder, RequestRule rule) {
+        receivedEffect(builder);
         rules.add(rule);
         return rule;
     }

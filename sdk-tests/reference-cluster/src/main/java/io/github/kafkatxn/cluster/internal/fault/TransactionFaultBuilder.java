@@ -9,6 +9,7 @@ import java.util.Locale;
 
 /** Creates the rules for the steps of a transaction coordinator. */
 final class TransactionFaultBuilder implements TransactionFault {
+    private final Faults plan;
     private final CoordinatorFaults faults;
     private final String transactionalId;
     private Trigger trigger = Trigger.ONCE;
@@ -24,7 +25,8 @@ final class TransactionFaultBuilder implements TransactionFault {
         }
     }
 
-    TransactionFaultBuilder(CoordinatorFaults faults, String transactionalId) {
+    TransactionFaultBuilder(Faults plan, CoordinatorFaults faults, String transactionalId) {
+        this.plan = plan;
         this.faults = faults;
         this.transactionalId = transactionalId;
     }
@@ -90,6 +92,7 @@ final class TransactionFaultBuilder implements TransactionFault {
     }
 
     private FaultRule rule(Step step, String description, StepEffect effect) {
+        plan.receivedEffect(this);
         Ending selected = ending;
         String suffix = selected == Ending.BOTH ? "" : ", on " + selected.name().toLowerCase(Locale.ROOT);
         return faults.add(
