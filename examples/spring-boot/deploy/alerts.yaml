@@ -63,6 +63,14 @@ groups:
         annotations:
           summary: The brokers have not answered commits of {{ $labels.processor }} on {{ $labels.instance }} in time.
           description: Check the brokers. A processor finds the outcome itself; a caller of the pool has to check it.
+      - alert: KafkaTxnPoolFails
+        expr: increase(kafka_txn_failed_batches_total[5m]) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Calls of the TransactionPool on {{ $labels.instance }} fail.
+          description: Check the brokers. The result of each call names its cause.
       - alert: KafkaTxnLongOpenTransaction
         # Half of the default transaction timeout.
         expr: max_over_time(kafka_txn_open_age_seconds[1m]) > 5

@@ -21,11 +21,11 @@ class OrderPaymentTest {
     void anOrderIsPaid(ReferenceCluster kafka) {
         kafka.createTopics("orders:4", "payments");
         kafka.produce("orders", "42", "100 EUR");
-        try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "payments")
+        try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "payment-service")
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), "paid " + order.value()))
                 .build()) {
             processor.start();
-            kafka.awaitLagZero("payments");
+            kafka.awaitLagZero("payment-service");
         }
         assertThat(kafka.records("payments"))
                 .extracting(TopicRecord::key, TopicRecord::value)

@@ -55,7 +55,6 @@ final class ReadmeCode {
                 var processor = ExactlyOnceProcessor.builder("localhost:9092", "payments")
                         .on(ORDERS, transform)
                         .listener(metrics)
-                        .transactionListener(metrics)
                         .build()) {
             processor.run();
         }

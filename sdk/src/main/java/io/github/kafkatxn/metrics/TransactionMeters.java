@@ -22,6 +22,7 @@ final class TransactionMeters {
     final PerConstant<OffsetsPath, Counter> offsets;
     final Counter shareAcknowledgements;
     final Counter inDoubt;
+    final Counter failedBatches;
     final PerConstant<Settlement, Counter> settled;
     final PerConstant<Guarantee, Counter> lanes;
     final Counter processed;
@@ -74,6 +75,8 @@ final class TransactionMeters {
         shareAcknowledgements =
                 meters.counter("kafka.txn.share.acknowledgements", "records", "Records acknowledged in transactions");
         inDoubt = meters.counter("kafka.txn.in.doubt", "transactions", "Commits that no broker answered in time");
+        failedBatches = meters.counter(
+                "kafka.txn.failed.batches", "batches", "Calls of a pool that have not committed their batch");
         settled = counters(
                 Settlement.class,
                 "settlement",

@@ -26,8 +26,7 @@ import org.apache.kafka.common.TopicPartition;
  * TransactionMetrics metrics = TransactionMetrics.create(registry);
  *
  * ExactlyOnceProcessor.builder("localhost:9092", "payments")
- *         .listener(metrics)              // records, outages, Kafka clients
- *         .transactionListener(metrics)   // transactions
+ *         .listener(metrics)              // records, outages, transactions, Kafka clients
  *
  * ProducerSettings.builder()
  *         .listener(metrics)              // transactions of a producer without a processor
@@ -87,6 +86,8 @@ import org.apache.kafka.common.TopicPartition;
  * <td>calls that added input offsets to a transaction; see {@link TransactionListener.OffsetsPath}</td></tr>
  * <tr><td>{@code kafka.txn.share.acknowledgements}</td><td>counter</td><td></td>
  * <td>records of share groups that were acknowledged in a transaction, even an aborted one (KIP-1289)</td></tr>
+ * <tr><td>{@code kafka.txn.failed.batches}</td><td>counter</td><td></td>
+ * <td>calls of {@code TransactionPool.run} whose result is not committed or in doubt</td></tr>
  * <tr><td>{@code kafka.txn.in.doubt}</td><td>counter</td><td></td>
  * <td>transactions whose first commit was not answered in time</td></tr>
  * <tr><td>{@code kafka.txn.in.doubt.settled}</td><td>counter</td><td>{@code settlement}</td>
@@ -192,6 +193,11 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
     }
 
     @Override
+    public void onBatchFailed(String transactionalId, TxnError error) {
+        meters.failedBatches.increment();
+    }
+
+    @Override
     public void onRetry(String transactionalId, Operation operation, Throwable cause) {
         meters.retries.get(operation).increment();
     }
@@ -227,7 +233,7 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
     }
 
     @Override
-    public void onDeadLetter(int lane, TopicPartition partition, long offset, TxnError error) {
+    public void onDeadLetter(int lane, TopicPartition partition, long offset, Throwable cause) {
         meters.deadLetters.increment();
     }
 
@@ -271,7 +277,7 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
     @Override
     public void onSettled(int lane, Settlement settlement) {
         // The end of the transaction has counted a repeated commit already.
-        if (settlement != Settlement.REPEATED) {
+        if (settlement != Settlement.COMMITTED_ON_RETRY) {
             meters.settled.get(settlement).increment();
         }
     }
@@ -299,7 +305,7 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
 
     private void settledBy(Outcome outcome) {
         switch (outcome) {
-            case COMMITTED -> meters.settled.get(Settlement.REPEATED).increment();
+            case COMMITTED -> meters.settled.get(Settlement.COMMITTED_ON_RETRY).increment();
             case ABORTED -> meters.settled.get(Settlement.NOT_COMMITTED).increment();
             case ABANDONED -> {
                 // A processor compares the committed offsets and reports the outcome with onSettled.

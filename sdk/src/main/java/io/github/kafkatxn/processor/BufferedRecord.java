@@ -1,6 +1,5 @@
 package io.github.kafkatxn.processor;
 
-import io.github.kafkatxn.result.TxnError;
 import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -41,7 +40,7 @@ final class BufferedRecord {
 
     /** Why the only output is a dead letter, if it is one. */
     @Nullable
-    TxnError deadLetter;
+    Throwable deadLetter;
 
     /** The records of the application's batch that ends here; they share the outputs of this record. */
     @Nullable
@@ -52,6 +51,9 @@ final class BufferedRecord {
 
     /** A batch with this record has failed: the transform is called for this record alone. */
     boolean alone;
+
+    /** The record has joined a batch again after an outage. */
+    boolean rejoined;
 
     /** A transaction with this record has timed out. One of its outputs may be too large for its topic. */
     boolean timedOut;

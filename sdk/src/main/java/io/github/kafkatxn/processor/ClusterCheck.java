@@ -109,7 +109,7 @@ final class ClusterCheck {
         if (missing != null && !settings.atLeastOnce) {
             throw new MissingCapabilityException("the cluster cannot include share acknowledgements in a transaction"
                     + " (KIP-1289), because it does not have " + missing
-                    + ". Call atLeastOnce() if outputs may exist twice");
+                    + ". If duplicate outputs are acceptable, call atLeastOnce() (Spring Boot: at-least-once=true)");
         }
         checkGroup();
         if (missing != null) {

@@ -203,7 +203,7 @@ final class CommitLoop {
             result = transaction.commit();
         }
         if (wasInDoubt && result.isSuccess()) {
-            lane.notifyListeners(listener -> listener.onSettled(lane.number, Settlement.REPEATED));
+            lane.notifyListeners(listener -> listener.onSettled(lane.number, Settlement.COMMITTED_ON_RETRY));
         }
         return result.error().orElse(null);
     }
@@ -233,10 +233,10 @@ final class CommitLoop {
         // before it is replaced. Otherwise both instances could stop.
         if (number == 0 && lane.settings.named && isFenced(reason) && fencings.isTooOften()) {
             lane.stop(StopReason.of(
-                    Kind.FENCED,
+                    Kind.DUPLICATE_INSTANCE_NAME,
                     "Another running processor has the same instance name as this one (" + lane.settings.name
                             + "). Give each processor of the group its own, or none",
-                    reason));
+                    reason.cause()));
         }
         boolean usable = false;
         if (handedOver && reason.inDoubt()) {

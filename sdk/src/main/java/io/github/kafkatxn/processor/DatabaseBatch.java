@@ -4,9 +4,6 @@ import io.github.kafkatxn.internal.client.RecordSize;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import io.github.kafkatxn.processor.DatabaseTransform.UnavailableException;
 import io.github.kafkatxn.processor.StopReason.Kind;
-import io.github.kafkatxn.result.ErrorClassifier;
-import io.github.kafkatxn.result.ErrorClassifier.Condition;
-import io.github.kafkatxn.result.Operation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -150,10 +147,8 @@ final class DatabaseBatch<K, V> {
                     record.deadLetter = null;
                     lane.failures.succeeded(record);
                 } else if (record.deadLetter == null) {
-                    record.deadLetter = ErrorClassifier.classify(
-                            Operation.TRANSFORM,
-                            new RejectedRecordException("the database contains a dead letter for " + record),
-                            Condition.USABLE);
+                    record.deadLetter =
+                            new RejectedRecordException("the database contains a dead letter for " + record);
                 }
                 record.outputs = List.copyOf(unsent);
                 record.countOutputs(unsent.stream().mapToInt(RecordSize::of).sum());

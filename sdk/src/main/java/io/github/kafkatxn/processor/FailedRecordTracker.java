@@ -5,10 +5,6 @@ import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
 import io.github.kafkatxn.processor.OutputTopics.NoAnswerException;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.TopicSerdes.SerdeException;
-import io.github.kafkatxn.result.ErrorClassifier;
-import io.github.kafkatxn.result.ErrorClassifier.Condition;
-import io.github.kafkatxn.result.Operation;
-import io.github.kafkatxn.result.TxnError;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -98,7 +94,7 @@ final class FailedRecordTracker {
                                     ? ". Correct the serde, or the properties of the consumers and producers"
                                     : ". Correct the credentials or the permissions of the serde or the transform. Input: "
                                             + record),
-                    ErrorClassifier.classify(Operation.TRANSFORM, thrown, Condition.USABLE)));
+                    thrown));
             return false;
         }
         record.failedAttempts++;
@@ -231,8 +227,6 @@ final class FailedRecordTracker {
     }
 
     private boolean giveUp(BufferedRecord record, Throwable thrown) {
-        TxnError error = ErrorClassifier.classify(Operation.TRANSFORM, thrown, Condition.USABLE)
-                .withDetail("Input: " + record + ".");
         outageWaitEnded(record);
         longWaitDidNotHelp |= !skipLongWait;
         if (settings.deadLetterTopic == null) {
@@ -241,7 +235,7 @@ final class FailedRecordTracker {
                     record + " cannot be processed (failed attempts: " + record.failedAttempts + "): "
                             + StopReason.withoutPeriod(thrown)
                             + ". Correct the transform or the serde, or set deadLetterTopic",
-                    error));
+                    thrown));
             return false;
         }
         LOG.warn(
@@ -251,7 +245,7 @@ final class FailedRecordTracker {
                 record.failedAttempts,
                 settings.deadLetterTopic,
                 thrown);
-        record.deadLetter = error;
+        record.deadLetter = thrown;
         record.outputs = List.of(DeadLetter.of(settings, record, thrown));
         return true;
     }
@@ -274,7 +268,7 @@ final class FailedRecordTracker {
                     record + " has waited for the end of an outage for longer than giveUpAfter=" + settings.giveUpAfter
                             + ": " + StopReason.withoutPeriod(cause)
                             + ". Repair the other system, then start the processor again",
-                    ErrorClassifier.classify(Operation.TRANSFORM, cause, Condition.USABLE)));
+                    cause));
             return;
         }
         Duration delay = growing(FIRST_OUTAGE_RETRY, 2, record.outageAttempts - 1, LONGEST_OUTAGE_RETRY);

@@ -55,7 +55,7 @@ final class FailureBackoff {
     private Duration nextBackoff(TxnError error) {
         String problem = configurationProblem(error.cause());
         if (problem != null) {
-            lane.stop(StopReason.of(Kind.CONFIGURATION, problem, error));
+            lane.stop(StopReason.of(Kind.CONFIGURATION, problem, error.cause()));
             return Duration.ZERO;
         }
         Duration pause = next();
@@ -65,7 +65,7 @@ final class FailureBackoff {
                     "The processor could not commit for longer than giveUpAfter=" + lane.settings.giveUpAfter + ": "
                             + StopReason.withoutPeriod(error.description())
                             + ". Check the brokers, then start the processor again",
-                    error));
+                    error.cause()));
             return Duration.ZERO;
         }
         return pause;

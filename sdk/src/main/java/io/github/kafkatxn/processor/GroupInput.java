@@ -287,11 +287,13 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
 
     @Override
     public void onPartitionsLost(Collection<TopicPartition> partitions) {
-        LOG.warn(
-                "{}: lost {}, because the group has removed this member. Other members process the "
-                        + "uncommitted records; this member joins again",
-                lane,
-                partitions);
+        if (!closing) {
+            LOG.warn(
+                    "{}: lost {}, because the group has removed this member. Other members process the "
+                            + "uncommitted records; this member joins again",
+                    lane,
+                    partitions);
+        }
         drop(partitions);
     }
 
@@ -433,12 +435,12 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         }
         if (duplicate) {
             lane.stop(StopReason.of(
-                    Kind.DUPLICATE_INSTANCE,
+                    Kind.DUPLICATE_GROUP_INSTANCE_ID,
                     "Another running member of the group " + settings.groupId
                             + " has the same group.instance.id="
                             + settings.consumerProperties(lane.number).get(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG)
                             + ". Give each instance its own",
-                    error));
+                    e));
             return;
         }
         boolean ofInstance = e instanceof FencedInstanceIdException || e instanceof UnreleasedInstanceIdException;

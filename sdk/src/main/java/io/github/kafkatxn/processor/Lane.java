@@ -287,7 +287,7 @@ final class Lane {
         transforms.wakeWorkers();
         int dead = 0;
         for (BufferedRecord record : batch.records) {
-            TxnError why = record.deadLetter;
+            Throwable why = record.deadLetter;
             if (why != null) {
                 dead++;
                 notifyListeners(

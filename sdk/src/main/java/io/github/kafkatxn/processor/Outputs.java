@@ -25,8 +25,8 @@ public interface Outputs {
      * @param <K> key type
      * @param <V> value type
      * @throws RuntimeException if the record cannot be sent: the serializer throws, the record is larger than
-     *     {@code max.request.size}, or the topic does not exist. The attempt has failed then, even if the transform
-     *     catches the exception
+     *     {@code max.request.size}, or the topic does not exist. The processor then discards all outputs of this call,
+     *     even if the transform catches the exception. For a missing topic, it waits one minute and then stops
      * @throws IllegalStateException if another thread calls this method, or if the transform has returned
      */
     default <K, V> void send(Topic<K, V> topic, @Nullable K key, @Nullable V value) {

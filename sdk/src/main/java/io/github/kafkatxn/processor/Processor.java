@@ -175,7 +175,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
                         settings.name,
                         why.kind(),
                         why.message(),
-                        why.error().map(error -> error.cause()).orElse(null));
+                        why.cause().orElse(null));
             }
         } else if (why.kind() == Kind.UNEXPECTED
                 && Objects.requireNonNull(reason.get()).isRequested()) {
@@ -183,7 +183,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
                     "{}: an error occurred while the processor was stopping. The stop continues. {}",
                     settings.name,
                     why.message(),
-                    why.error().map(error -> error.cause()).orElse(null));
+                    why.cause().orElse(null));
         }
         stop.request();
         lanes.forEach(Lane::wakeup);

@@ -6,9 +6,11 @@ import io.github.kafkatxn.producer.TransactionListener;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -30,7 +32,7 @@ public final class ProcessorBuilder<P extends Processor> {
     final Map<String, Object> producerProperties = new LinkedHashMap<>();
     final Map<String, TopicTransform<?, ?>> routes = new LinkedHashMap<>();
     final List<ProcessorListener> listeners = new ArrayList<>();
-    final List<TransactionListener> transactionListeners = new ArrayList<>();
+    final Set<TransactionListener> transactionListeners = new LinkedHashSet<>();
 
     @Nullable
     String deadLetterTopic;
@@ -98,6 +100,9 @@ public final class ProcessorBuilder<P extends Processor> {
     /**
      * Reads a topic and calls the transform for several of its records at once. In a share group each call receives one
      * record, because the records have no order.
+     *
+     * <p>The calls for one partition run one after the other, unless the order is {@link TransformOrder#NONE}. So
+     * {@link #parallelism} is the number of partitions that are transformed at the same time.
      *
      * @param topic an existing topic
      * @param transform the application's code
@@ -267,7 +272,8 @@ public final class ProcessorBuilder<P extends Processor> {
      *
      * <p>The usual connection errors and timeouts of sockets, HTTP clients, SQL, Spring Data and schema registries are
      * always outages. The guide {@code failures.md} lists them. To make such a failure a dead letter, throw a
-     * {@link RejectedRecordException}.
+     * {@link RejectedRecordException}. In a {@code JdbcTransform}, create it without the database's exception as its
+     * cause.
      *
      * @param predicate returns true for an outage; must be thread-safe
      * @return this
@@ -316,7 +322,7 @@ public final class ProcessorBuilder<P extends Processor> {
     }
 
     /**
-     * For a {@link ShareProcessor}: if the broker delivers a record for the n-th time, the processor writes a dead
+     * For a {@link ShareProcessor}: if the delivery count of a record reaches this number, the processor writes a dead
      * letter without another attempt. Such a record may have crashed every member that received it. Default 5. Set
      * {@code share.delivery.count.limit} of the group higher, because the broker drops a record at that limit.
      *
@@ -364,18 +370,19 @@ public final class ProcessorBuilder<P extends Processor> {
     }
 
     /**
-     * Adds a listener for the events of the processor.
+     * Adds a listener for the events of the processor. If it is also a {@link TransactionListener}, as
+     * {@code TransactionMetrics} is, it receives the events of transactions too.
      *
      * @param listener must be thread-safe
      * @return this
      */
     public ProcessorBuilder<P> listener(ProcessorListener listener) {
         listeners.add(Objects.requireNonNull(listener, "listener"));
-        return this;
+        return listener instanceof TransactionListener both ? transactionListener(both) : this;
     }
 
     /**
-     * Adds a listener for the events of transactions.
+     * Adds a listener for the events of transactions, unless it was added before.
      *
      * @param listener must be thread-safe
      * @return this

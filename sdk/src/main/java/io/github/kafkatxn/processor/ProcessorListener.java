@@ -22,7 +22,7 @@ public interface ProcessorListener {
     /** The outcome of a commit that a broker had not answered in time. */
     enum Settlement {
         /** The broker answered a repeated commit. */
-        REPEATED,
+        COMMITTED_ON_RETRY,
         /** A new producer ended the transaction, and the committed offsets show that it was committed. */
         COMMITTED,
         /** A new producer ended the transaction, and the committed offsets show that it was not committed. */
@@ -85,9 +85,9 @@ public interface ProcessorListener {
      * @param lane number of the lane
      * @param partition the partition of the input record
      * @param offset its offset
-     * @param error why the processor could not process it
+     * @param cause the last exception of the transform or a serde, or of the broker that rejected an output
      */
-    default void onDeadLetter(int lane, TopicPartition partition, long offset, TxnError error) {}
+    default void onDeadLetter(int lane, TopicPartition partition, long offset, Throwable cause) {}
 
     /**
      * A transform has failed and will be called again for the same record.

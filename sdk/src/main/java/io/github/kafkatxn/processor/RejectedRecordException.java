@@ -19,6 +19,9 @@ public class RejectedRecordException extends RuntimeException {
     /**
      * Rejects the record because of another exception.
      *
+     * <p>In a {@code JdbcTransform}, do not pass a timeout, a deadlock or a connection error of the database as the
+     * cause. The processor would treat the failure as an outage.
+     *
      * @param message the reason; the dead letter contains it
      * @param cause the exception behind it
      */

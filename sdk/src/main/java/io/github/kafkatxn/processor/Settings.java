@@ -19,6 +19,7 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.Partitioner;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
@@ -300,6 +301,10 @@ final class Settings {
 
     private static Map<String, Object> consumerProperties(ProcessorBuilder<?> builder) {
         Map<String, Object> all = new HashMap<>(ConfigVariables.resolve(builder.consumerProperties));
+        // Only the consumer would resolve the variable. The processor would then read the offsets of another group.
+        require(
+                !all.containsKey(AbstractConfig.CONFIG_PROVIDERS_CONFIG) || !builder.groupId.contains("${"),
+                "the group id " + builder.groupId + " must not contain a variable: pass its value to builder(...)");
         fix(all, ConsumerConfig.GROUP_ID_CONFIG, builder.groupId, "pass the group id to builder(...)");
         rejectSerdes(all, "key.deserializer", "value.deserializer");
         // Otherwise reading a deleted topic would create it again.

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param kind the kind of reason
  * @param message what happened, and what to change before the next start
- * @param error the failure behind it, if there was one
+ * @param cause the exception behind it, if there was one
  */
-public record StopReason(Kind kind, String message, Optional<TxnError> error) {
+public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
 
     /** Kinds of reasons. */
     public enum Kind {
@@ -28,9 +28,9 @@ public record StopReason(Kind kind, String message, Optional<TxnError> error) {
         /** A setting, a permission or a topic has to be changed; the message names it. */
         CONFIGURATION,
         /** Another running processor uses the same {@link ProcessorBuilder#instance}. */
-        FENCED,
+        DUPLICATE_INSTANCE_NAME,
         /** Another running member of the group uses the same {@code group.instance.id}. */
-        DUPLICATE_INSTANCE,
+        DUPLICATE_GROUP_INSTANCE_ID,
         /**
          * A record could not be processed, and no dead letter could be written; or a transform ignores its interrupt.
          */
@@ -40,7 +40,7 @@ public record StopReason(Kind kind, String message, Optional<TxnError> error) {
          * database transaction lasted 5 minutes longer than {@link ProcessorBuilder#transformTimeout}.
          */
         GAVE_UP,
-        /** An {@link Error}, or another exception that the processor does not expect; see the error. */
+        /** An {@link Error}, or another exception that the processor does not expect; see the cause. */
         UNEXPECTED
     }
 
@@ -48,8 +48,8 @@ public record StopReason(Kind kind, String message, Optional<TxnError> error) {
         return new StopReason(kind, message, Optional.empty());
     }
 
-    static StopReason of(Kind kind, String message, TxnError error) {
-        return new StopReason(kind, message, Optional.of(error));
+    static StopReason of(Kind kind, String message, Throwable cause) {
+        return new StopReason(kind, message, Optional.of(cause));
     }
 
     static StopReason requested() {
@@ -60,7 +60,9 @@ public record StopReason(Kind kind, String message, Optional<TxnError> error) {
     static StopReason of(TxnError error) {
         boolean configuration = error.category() == ErrorCategory.INVALID_CONFIGURATION
                 || (error.operation() == Operation.INIT && error.cause() instanceof KafkaException);
-        return of(configuration ? Kind.CONFIGURATION : Kind.UNEXPECTED, error.message(), error);
+        // The processor ends its transactions itself.
+        String message = error.message().replace("end the transaction if one is open, and ", "");
+        return of(configuration ? Kind.CONFIGURATION : Kind.UNEXPECTED, message, error.cause());
     }
 
     /**
@@ -75,11 +77,11 @@ public record StopReason(Kind kind, String message, Optional<TxnError> error) {
         try {
             TxnError error = ErrorClassifier.classify(Operation.INIT, cause, Condition.NEW);
             return error.category() == ErrorCategory.INVALID_CONFIGURATION
-                    ? of(Kind.CONFIGURATION, error.message(), error)
-                    : of(Kind.UNEXPECTED, message, error);
+                    ? of(error)
+                    : of(Kind.UNEXPECTED, message, cause);
         } catch (Throwable classes) {
             // A class of the classifier cannot be loaded. The processor still needs a reason.
-            return of(Kind.UNEXPECTED, message);
+            return of(Kind.UNEXPECTED, message, cause);
         }
     }
 

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>A processor makes its own serdes from the suppliers, for each thread that runs transforms. It configures them with
- * the properties of its clients and closes them when it stops. A serde is therefore never used by two threads. Keep
- * topics in constants. If a transform creates a topic with a capturing lambda, such as {@code () -> new
- * JsonSerde<>(type)}, the processor creates new serdes for each record.
+ * the properties of its clients and closes them when it stops. Each supplier must return a new serde at each call, so
+ * that only one thread uses it. Keep topics in constants. If a transform creates a topic with a capturing lambda, such
+ * as {@code () -> new JsonSerde<>(type)}, the processor creates new serdes for each record.
  *
  * @param <K> key type
  * @param <V> value type

@@ -7,7 +7,7 @@ package io.github.kafkatxn.processor;
 public enum TransformOrder {
     /**
      * A transform starts after those of all earlier records with the same key in the same partition. Records without a
-     * key do not wait.
+     * key do not wait. With {@code onBatch}, this is the same as {@link #PARTITION}.
      */
     KEY,
     /** A transform starts after those of all earlier records of the same partition. */

@@ -381,7 +381,7 @@ final class TransformQueue {
             partition.blockedBy = null;
             if (partition.batchOutage) {
                 partition.batchOutage = false;
-                partition.older.forEach(waiting -> waiting.alone = false);
+                partition.older.forEach(TransformQueue::rejoinBatch);
             }
             signal(partition.older.size() + partition.records.size());
         }
@@ -398,6 +398,14 @@ final class TransformQueue {
         } else {
             keys.remove(key);
             putBackOlder(sameKey);
+        }
+    }
+
+    /** A record does this only once, because the batch itself may cause the outage, for example at a rate limit. */
+    private static void rejoinBatch(BufferedRecord record) {
+        if (record.alone && !record.rejoined) {
+            record.alone = false;
+            record.rejoined = true;
         }
     }
 

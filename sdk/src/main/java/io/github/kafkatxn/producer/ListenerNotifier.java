@@ -37,6 +37,10 @@ final class ListenerNotifier {
         notifyListeners(listener -> listener.onInDoubt(transactionalId, error));
     }
 
+    void batchFailed(TxnError error) {
+        notifyListeners(listener -> listener.onBatchFailed(transactionalId, error));
+    }
+
     void retry(Operation operation, Throwable cause) {
         notifyListeners(listener -> listener.onRetry(transactionalId, operation, cause));
     }

@@ -44,6 +44,7 @@ final class PendingBatch {
 
     private int turns;
     private boolean sending;
+    private boolean hasMetadata;
 
     /** The listeners of the producer that is committing this batch; null while no commit is running. */
     private @Nullable ListenerNotifier committing;
@@ -139,9 +140,12 @@ final class PendingBatch {
     }
 
     private String progress() {
-        return committing != null
-                ? "a producer waited for the transaction coordinator"
-                : "a producer was sending the records to the topics " + topics();
+        if (committing != null) {
+            return "a producer waited for the transaction coordinator";
+        }
+        return hasMetadata
+                ? "a producer was sending the records to the topics " + topics()
+                : "a producer waited for metadata or memory. One of the topics " + topics() + " may not exist";
     }
 
     /** {@return whether no producer has tried to send this batch yet} */
@@ -153,6 +157,11 @@ final class PendingBatch {
     synchronized void startSending(ProducerSettings settings) {
         producerSettings = settings;
         sending = true;
+    }
+
+    /** The client of a producer has accepted records, so it knows their topics. */
+    synchronized void metadataArrived() {
+        hasMetadata = true;
     }
 
     /** {@return whether the batch has a result, so that it must not be sent any more} */

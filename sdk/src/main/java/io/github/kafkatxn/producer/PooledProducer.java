@@ -171,7 +171,7 @@ final class PooledProducer extends Thread {
         batch.startSending(settings);
         UnknownPartition unknown;
         try {
-            unknown = UnknownPartition.find(producer, batch.records);
+            unknown = UnknownPartition.find(producer, batch);
         } catch (TxnException e) {
             notCommitted(batch, e.error());
             return false;
@@ -186,7 +186,12 @@ final class PooledProducer extends Thread {
         Duration turn = batch.nextTurn(lastDuration);
         TxnError failure = null;
         for (var parts = batch.parts().iterator(); parts.hasNext() && failure == null; ) {
-            failure = transaction.deliver(parts.next(), delivery, turn, queue::hasWaiting);
+            Deadline endOfTurn = delivery.within(turn);
+            transaction.sendAll(parts.next(), delivery);
+            if (transaction.failure().isEmpty()) {
+                batch.metadataArrived();
+            }
+            failure = transaction.awaitDelivery(delivery, endOfTurn, queue::hasWaiting);
         }
         TxnError missing = failure == null || unknown == null ? null : unknown.errorIfMissing();
         if (missing != null) {

@@ -4,6 +4,7 @@ import io.github.kafkatxn.internal.client.PropertyChecks;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -30,7 +31,6 @@ final class ProducerProperties {
                 "transactional.id has " + transactionalId.length() + " characters, and must have at most "
                         + MAX_ID_LENGTH);
         Map<String, Object> all = new HashMap<>(given);
-        all.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, transactionalId);
         fix(all, ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true, "true");
         fix(all, ProducerConfig.ACKS_CONFIG, "all", "all", "-1");
         fix(all, ProducerConfig.TRANSACTION_TWO_PHASE_COMMIT_ENABLE_CONFIG, false, "false");
@@ -95,7 +95,8 @@ final class ProducerProperties {
     private static void fix(Map<String, Object> properties, String name, Object value, String... accepted) {
         Object given = properties.put(name, value);
         require(
-                given == null || List.of(accepted).contains(given.toString()),
+                given == null
+                        || List.of(accepted).contains(given.toString().trim().toLowerCase(Locale.ROOT)),
                 name + "=" + given + " is not possible in a transactional producer: it is always " + value);
     }
 

@@ -7,6 +7,7 @@ import io.github.resilience4j.core.IntervalFunction;
 import io.github.resilience4j.retry.RetryConfig;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code max.block.ms}: 10 s, at most the call timeout. A send waits at most this long for metadata or memory.
  *       Longer calls, such as a commit, are repeated after this time.
  * </ul>
+ *
+ * <p>In a pool, {@code transaction.timeout.ms} is 10 s. Unless you set {@code max.block.ms}, it is 2 s, and the call
+ * timeout is at most 5 s.
  */
 public final class ProducerSettings {
 
@@ -52,13 +56,15 @@ public final class ProducerSettings {
     private final RetryConfig retry;
     private final List<TransactionListener> listeners;
 
-    private ProducerSettings(Builder builder, String transactionalId) {
-        Map<String, Object> resolved = ConfigVariables.resolve(builder.properties);
+    private ProducerSettings(Builder builder, String givenId) {
+        Map<String, Object> withId = new HashMap<>(builder.properties);
+        withId.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, givenId);
+        Map<String, Object> resolved = ConfigVariables.resolve(withId);
         long block = Timeouts.millis(resolved, ProducerConfig.MAX_BLOCK_MS_CONFIG);
         this.givenCallTimeout = builder.callTimeout;
         this.callTimeout = Objects.requireNonNullElse(
                 givenCallTimeout, Duration.ofMillis(Math.max(block, DEFAULT_CALL_TIMEOUT.toMillis())));
-        this.transactionalId = transactionalId;
+        this.transactionalId = String.valueOf(resolved.get(ProducerConfig.TRANSACTIONAL_ID_CONFIG));
         this.given = Map.copyOf(builder.properties);
         this.properties = Map.copyOf(ProducerProperties.effective(resolved, transactionalId, callTimeout));
         this.transactionTimeout = ProducerProperties.check(properties, callTimeout);
@@ -173,8 +179,9 @@ public final class ProducerSettings {
         }
 
         /**
-         * The transactional id. It must be unique among running producers and the same after a restart: a new producer
-         * with the same id aborts the open transaction of a crashed instance.
+         * The transactional id. A {@link TransactionPool} uses it as a prefix, so all instances can have the same one.
+         * For a {@link TransactionalProducer}, it must be unique among running producers and the same after a restart:
+         * a new producer with the same id aborts the open transaction of a crashed instance.
          *
          * @param id from 1 to 10000 characters
          * @return this
@@ -286,8 +293,9 @@ public final class ProducerSettings {
             ClientVersion.check();
             String id = transactionalId;
             if (id == null || id.isBlank()) {
-                throw new IllegalArgumentException("transactional.id is missing: it must be unique among running"
-                        + " producers and stay the same after a restart");
+                throw new IllegalArgumentException(
+                        "transactional.id is missing: call transactionalId(...). For a TransactionalProducer, it must be"
+                                + " unique among running producers and stay the same after a restart. A pool uses it as a prefix");
             }
             return new ProducerSettings(this, id);
         }

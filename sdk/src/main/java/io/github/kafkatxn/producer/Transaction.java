@@ -41,7 +41,8 @@ import org.slf4j.LoggerFactory;
  * One open transaction of a {@link TransactionalProducer}.
  *
  * <p>Only the thread that began the transaction may use it, until the transaction has ended. A call from another
- * thread, from a send callback or after the end is rejected and changes nothing.
+ * thread, from a send callback or after the end is rejected. If {@code send} is rejected while the transaction is open,
+ * the transaction can only be aborted.
  *
  * <p><strong>After any failure the transaction can only be aborted</strong>, whether the serializer, the partitioner, a
  * broker, a callback or the offsets caused it. {@link #commit()} then returns the first failure instead of committing
@@ -141,8 +142,9 @@ public final class Transaction<K, V> {
      * rejected with a {@link RecreatedTopicException} and the action {@code ABORT_AND_RESET_POSITIONS}. This error is
      * returned only once. After that the producer would commit the old offsets to the new topic. The producer cannot
      * detect a recreated topic when it sends offsets for it for the first time, or for the first time after
-     * {@code metadata.max.idle.ms}. To detect it always, pass the topic ids with {@link #sendOffsetsToTransaction(Map,
-     * ConsumerGroupMetadata, Map)}.
+     * {@code metadata.max.idle.ms}. To detect it in these cases too, pass the topic ids with
+     * {@link #sendOffsetsToTransaction(Map, ConsumerGroupMetadata, Map)}. With transaction version 1, the producer
+     * never detects a recreated topic.
      *
      * @param offsets per input partition the offset of the next record to process, with leader epoch. Empty means there
      *     is nothing to do
@@ -158,7 +160,8 @@ public final class Transaction<K, V> {
 
     /**
      * As {@link #sendOffsetsToTransaction(Map, ConsumerGroupMetadata)}, with the ids of the topics that the records
-     * were read from. If a topic was deleted and created again since then, its offsets are always rejected (KIP-1319).
+     * were read from. If a topic was deleted and created again since then, its offsets are rejected (KIP-1319), except
+     * with transaction version 1.
      *
      * @param offsets per input partition the offset of the next record to process, with leader epoch
      * @param group as in {@link #sendOffsetsToTransaction(Map, ConsumerGroupMetadata)}
@@ -250,8 +253,9 @@ public final class Transaction<K, V> {
      *
      * @return success if the coordinator has committed the transaction. A failure with {@code RETRY_CALL} and
      *     {@code inDoubt} means that the response did not arrive in time, so the transaction may be committed. To find
-     *     out, repeat this call, or create a new producer with the same transactional id. Every other failure is the
-     *     first failure of the transaction, or the error of the coordinator
+     *     out, repeat this call. If the transaction contains offsets, you can instead call
+     *     {@link TransactionalProducer#recreate()} and read the committed offsets. Every other failure is the first
+     *     failure of the transaction, or the error of the coordinator
      */
     public TxnResult<TransactionStats> commit() {
         TxnError refused = refusal(Operation.COMMIT);
@@ -328,20 +332,22 @@ public final class Transaction<K, V> {
         }
     }
 
+    /** Sends records. Waits for metadata and memory at most until the deadline. */
+    @SuppressWarnings("FutureReturnValueIgnored") // awaitDelivery returns the failure
+    void sendAll(List<ProducerRecord<K, V>> batch, Deadline deadline) {
+        core.calls.once(Operation.SEND, deadline, () -> batch.forEach(this::send));
+    }
+
     /**
-     * Sends records, and waits until they have arrived.
+     * Waits until the records have arrived.
      *
-     * @param batch the records
      * @param deadline when to give up
-     * @param turn when to give up if the producer has other work
+     * @param endOfTurn when to give up if the producer has other work
      * @param hasOtherWork whether the producer has other work
      * @return the first failure, which can be a timeout
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // flush returns the failure
     @Nullable
-    TxnError deliver(List<ProducerRecord<K, V>> batch, Deadline deadline, Duration turn, BooleanSupplier hasOtherWork) {
-        Deadline endOfTurn = deadline.within(turn);
-        core.calls.once(Operation.SEND, deadline, () -> batch.forEach(this::send));
+    TxnError awaitDelivery(Deadline deadline, Deadline endOfTurn, BooleanSupplier hasOtherWork) {
         RuntimeException late = core.calls.once(Operation.SEND, endOfTurn, core.client::flush);
         while (late instanceof TimeoutException && !deadline.hasPassed() && !hasOtherWork.getAsBoolean()) {
             late = core.calls.once(Operation.SEND, deadline.within(CHECK_INTERVAL), core.client::flush);

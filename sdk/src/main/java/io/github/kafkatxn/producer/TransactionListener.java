@@ -67,6 +67,15 @@ public interface TransactionListener {
     default void onInDoubt(String transactionalId, TxnError error) {}
 
     /**
+     * {@link TransactionPool#run} returns a batch that is not committed, or in doubt. The thread that called
+     * {@code run} calls this method, even if no producer could begin a transaction.
+     *
+     * @param transactionalId the id in the settings of the pool, without the suffix of a producer
+     * @param error the error in the result
+     */
+    default void onBatchFailed(String transactionalId, TxnError error) {}
+
+    /**
      * Input offsets have become part of the transaction.
      *
      * @param transactionalId the producer's id

@@ -82,6 +82,7 @@ public final class TransactionPool<K, V> implements AutoCloseable {
 
     private final BatchQueue queue;
     private final List<PooledProducer> producers;
+    private final ListenerNotifier listeners;
     private final Duration closeTimeout;
     private final Serializer<? super K> keySerializer;
     private final Serializer<? super V> valueSerializer;
@@ -90,8 +91,10 @@ public final class TransactionPool<K, V> implements AutoCloseable {
 
     private TransactionPool(
             List<ProducerSettings> settings,
+            ListenerNotifier listeners,
             Serializer<? super K> keySerializer,
             Serializer<? super V> valueSerializer) {
+        this.listeners = listeners;
         this.closeTimeout = settings.get(0).closeTimeout();
         this.keySerializer = keySerializer;
         this.valueSerializer = valueSerializer;
@@ -106,7 +109,9 @@ public final class TransactionPool<K, V> implements AutoCloseable {
      * Starts a pool. Its producers connect in the background, and try again until they succeed.
      *
      * <p>The transaction timeout is 10 s, unless you set {@code transaction.timeout.ms}. If your
-     * {@code delivery.timeout.ms}, {@code request.timeout.ms} or {@code linger.ms} needs more time, it is longer.
+     * {@code delivery.timeout.ms}, {@code request.timeout.ms} or {@code linger.ms} needs more time, it is longer. For a
+     * delivery timeout above 40 s, or a request timeout of 30 s or more, set {@code transaction.timeout.ms} and
+     * {@code delivery.timeout.ms} yourself.
      *
      * @param settings for all producers. The pool adds a suffix to the transactional id, so its ACL must have the
      *     pattern type {@code PREFIXED}. {@code partitioner.class} is not supported. Interceptors receive serialized
@@ -142,7 +147,8 @@ public final class TransactionPool<K, V> implements AutoCloseable {
             value = valueSerializer.get();
             key.configure(settings.properties(), true);
             value.configure(settings.properties(), false);
-            TransactionPool<K, V> pool = new TransactionPool<>(all, key, value);
+            TransactionPool<K, V> pool = new TransactionPool<>(
+                    all, new ListenerNotifier(settings.transactionalId(), settings.listeners()), key, value);
             pool.producers.forEach(Thread::start);
             return pool;
         } catch (Throwable e) {
@@ -187,7 +193,13 @@ public final class TransactionPool<K, V> implements AutoCloseable {
             if (records.isEmpty()) {
                 return new BatchResult.Committed();
             }
-            return queue.commit(records, deadline);
+            BatchResult result = queue.commit(records, deadline);
+            if (result instanceof BatchResult.NotCommitted failed) {
+                listeners.batchFailed(failed.error());
+            } else if (result instanceof BatchResult.InDoubt doubt) {
+                listeners.batchFailed(doubt.error());
+            }
+            return result;
         } finally {
             leave();
         }

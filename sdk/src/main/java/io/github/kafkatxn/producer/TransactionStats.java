@@ -6,7 +6,7 @@ import java.time.Duration;
  * The size and duration of a transaction.
  *
  * @param records how many records were sent in it
- * @param offsets number of partitions whose input offsets were added
+ * @param inputPartitions number of partitions whose input offsets were added
  * @param duration time from {@code beginTransaction} to the response to the commit or abort
  */
-public record TransactionStats(long records, int offsets, Duration duration) {}
+public record TransactionStats(long records, int inputPartitions, Duration duration) {}

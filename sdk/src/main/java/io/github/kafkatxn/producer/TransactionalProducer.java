@@ -10,13 +10,16 @@ import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import io.github.resilience4j.core.IntervalFunction;
 import io.github.resilience4j.retry.Retry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.Metric;
@@ -234,12 +237,33 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
         try {
             return TxnResult.success(c.client.partitionsFor(topic));
         } catch (RuntimeException e) {
-            TxnError error = c.failure(Operation.PARTITIONS_FOR, e, Condition.USABLE);
-            return TxnResult.failure(
-                    e.getCause() instanceof UnknownTopicOrPartitionException
-                            ? error.withDetail("Create the topic " + topic + " first: it does not exist.")
-                            : error);
+            return TxnResult.failure(noPartitions(c, topic, e));
         }
+    }
+
+    /**
+     * {@return the number of partitions of a topic} Only the thread that owns the transactions may call this.
+     *
+     * @throws TxnException if the producer cannot fetch the metadata of the topic before the deadline
+     */
+    int partitionCount(String topic, Deadline deadline) {
+        ProducerCore<K, V> c = Objects.requireNonNull(core);
+        AtomicInteger count = new AtomicInteger();
+        RuntimeException failure = c.calls.once(
+                Operation.PARTITIONS_FOR,
+                deadline,
+                () -> count.set(c.client.partitionsFor(topic).size()));
+        if (failure != null) {
+            throw new TxnException(noPartitions(c, topic, failure));
+        }
+        return count.get();
+    }
+
+    private TxnError noPartitions(ProducerCore<K, V> c, String topic, RuntimeException failure) {
+        TxnError error = c.failure(Operation.PARTITIONS_FOR, failure, Condition.USABLE);
+        return failure.getCause() instanceof UnknownTopicOrPartitionException
+                ? error.withDetail("Create the topic " + topic + " first: it does not exist.")
+                : error;
     }
 
     /** {@return the settings of this producer} */

@@ -36,15 +36,10 @@ final class UnknownPartition {
      *
      * @throws io.github.kafkatxn.result.TxnException if the producer cannot fetch the metadata of a topic
      */
-    static @Nullable UnknownPartition find(
-            TransactionalProducer<?, ?> producer, List<ProducerRecord<byte[], byte[]>> records) {
-        for (ProducerRecord<?, ?> record : records) {
+    static @Nullable UnknownPartition find(TransactionalProducer<?, ?> producer, PendingBatch batch) {
+        for (ProducerRecord<?, ?> record : batch.records) {
             Integer partition = record.partition();
-            if (partition != null
-                    && partition
-                            >= producer.partitionsFor(record.topic())
-                                    .orElseThrow()
-                                    .size()) {
+            if (partition != null && partition >= producer.partitionCount(record.topic(), batch.deadline)) {
                 return new UnknownPartition(producer, new TopicPartition(record.topic(), partition));
             }
         }

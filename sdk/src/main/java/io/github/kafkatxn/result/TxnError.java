@@ -14,10 +14,9 @@ import org.apache.kafka.common.TopicPartition;
  *     suppressed exception of this one
  * @param partitions the exception of each partition, if the call reports single partitions; otherwise empty
  * @param inDoubt whether the transaction may have been committed. To find out, repeat the commit, or create a new
- *     producer with the same transactional id and read the committed offsets. After a transaction timeout, a commit is
- *     in doubt only with transaction version 1. There the coordinator returns the same error if it has committed the
- *     transaction, the response was lost, and another producer then took over the transactional id. With version 2 it
- *     returns {@code INVALID_TXN_STATE}, which proves that the transaction was not committed
+ *     producer with the same transactional id and read the committed offsets. With transaction version 1, a commit
+ *     after the transaction timeout is also in doubt. With version 2, the coordinator reports that such a transaction
+ *     was not committed
  * @param recordLevel whether one record is invalid. It will probably fail again, so skip it or write a dead letter
  * @param message what failed, why, and the next step
  */

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.share;
 
 import io.github.kafkatxn.internal.client.ClientVersion;
+import io.github.kafkatxn.internal.client.ConfigVariables;
 import io.github.kafkatxn.internal.client.PropertyChecks;
 import io.github.kafkatxn.internal.client.ShareConsumerInternals;
 import io.github.kafkatxn.internal.client.ShareConsumerInternals.PartitionAcknowledgements;
@@ -115,7 +116,7 @@ public final class TransactionalShareConsumer<K, V> implements AutoCloseable {
         ClientVersion.checkForShareGroups();
         PropertyChecks.warnOfMisspeltNames(properties);
         Map<String, Object> all = new HashMap<>(properties);
-        Object group = all.get(ConsumerConfig.GROUP_ID_CONFIG);
+        Object group = ConfigVariables.resolve(all).get(ConsumerConfig.GROUP_ID_CONFIG);
         if (group == null || group.toString().isBlank()) {
             throw new IllegalArgumentException(
                     ConsumerConfig.GROUP_ID_CONFIG + " is missing. Set it to the id of the share group");

@@ -40,7 +40,7 @@ class InDoubtMetricsTest {
     void aSuccessfulRepeatedCommitIsSettledOnce() {
         metrics.onInDoubt("id", UNANSWERED);
         metrics.onEnd("id", Outcome.COMMITTED, STATS, Optional.empty());
-        metrics.onSettled(0, Settlement.REPEATED);
+        metrics.onSettled(0, Settlement.COMMITTED_ON_RETRY);
 
         assertThat(inDoubt()).isEqualTo(1);
         assertSettled(1, 0, 0);
@@ -108,7 +108,7 @@ class InDoubtMetricsTest {
     }
 
     private void assertSettled(int repeated, int committed, int notCommitted) {
-        assertThat(settled(Settlement.REPEATED)).as("repeated").isEqualTo(repeated);
+        assertThat(settled(Settlement.COMMITTED_ON_RETRY)).as("repeated").isEqualTo(repeated);
         assertThat(settled(Settlement.COMMITTED)).as("committed").isEqualTo(committed);
         assertThat(settled(Settlement.NOT_COMMITTED)).as("not committed").isEqualTo(notCommitted);
     }

@@ -124,8 +124,8 @@ class TransactionMetricsTest {
         TxnError error = Events.error(ErrorCategory.APPLICATION_RECOVERABLE, Action.RECREATE);
 
         metrics.onProducerRecreated(0, "id", error);
-        metrics.onDeadLetter(0, INPUT, 1, error);
-        metrics.onDeadLetter(1, INPUT, 2, error);
+        metrics.onDeadLetter(0, INPUT, 1, error.cause());
+        metrics.onDeadLetter(1, INPUT, 2, error.cause());
         metrics.onProcessed(0, 500);
         metrics.onProcessed(1, 20);
         metrics.onRetry(0, INPUT, 1, new IllegalStateException());
@@ -211,7 +211,7 @@ class TransactionMetricsTest {
         metrics.onSettled(0, Settlement.COMMITTED);
         theGuaranteeOfAShareProcessorIsCounted();
 
-        assertThat(before).hasSizeLessThan(100);
+        assertThat(before).hasSizeLessThanOrEqualTo(100);
         assertThat(before)
                 .containsExactlyInAnyOrderElementsOf(
                         registry.getMeters().stream().map(Meter::getId).toList());

@@ -10,6 +10,7 @@ import io.github.resilience4j.circuitbreaker.CallNotPermittedException;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.github.resilience4j.ratelimiter.RateLimiter;
 import io.github.resilience4j.ratelimiter.RequestNotPermitted;
+import io.grpc.Status;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -55,6 +56,8 @@ class OutagesTest {
                 CallNotPermittedException.createCallNotPermittedException(CircuitBreaker.ofDefaults("bank")),
                 BulkheadFullException.createBulkheadFullException(Bulkhead.ofDefaults("bank")),
                 RequestNotPermitted.createRequestNotPermitted(RateLimiter.ofDefaults("bank")),
+                Status.UNAVAILABLE.withDescription("no healthy upstream").asRuntimeException(),
+                Status.DEADLINE_EXCEEDED.asException(),
                 new SQLTransientConnectionException("no connection in the pool"),
                 new SQLException("Connection is closed"),
                 new SQLException("canceling statement due to statement timeout", "57014"),
@@ -116,7 +119,11 @@ class OutagesTest {
         assertThat(OutageExceptions.isOutage(new EOFException())).isFalse();
         assertThat(OutageExceptions.isOutage(new SQLException("duplicate key", "23505")))
                 .isFalse();
-        assertThat(OutageExceptions.isOutage(new IllegalStateException())).isFalse();
+        assertThat(OutageExceptions.isOutage(new IllegalStateException("UNAVAILABLE")))
+                .isFalse();
+        assertThat(OutageExceptions.isOutage(
+                        Status.INVALID_ARGUMENT.withDescription("UNAVAILABLE").asRuntimeException()))
+                .isFalse();
     }
 
     @ParameterizedTest

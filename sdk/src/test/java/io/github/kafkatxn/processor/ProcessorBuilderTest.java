@@ -88,6 +88,16 @@ class ProcessorBuilderTest {
         assertThat(settings.producer.transactionTimeout()).hasSeconds(20);
     }
 
+    @Test
+    void theGroupIdMustNotComeFromAConfigProvider() {
+        assertThatThrownBy(() -> ExactlyOnceProcessor.builder("localhost:9092", "${file:/etc/kafka.properties:group}")
+                        .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {})
+                        .clientProperty("config.providers", "file")
+                        .clientProperty("config.providers.file.class", FileConfigProvider.class.getName())
+                        .build())
+                .hasMessageContaining("must not contain a variable");
+    }
+
     /** The processor has a small default for buffer.memory, which must not be less than a given batch.size. */
     @Test
     void aLargeBatchSizeNeedsNoOtherSetting() {

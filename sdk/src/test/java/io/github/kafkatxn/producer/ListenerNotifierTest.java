@@ -60,7 +60,8 @@ class ListenerNotifierTest {
 
         @Override
         public void onEnd(String id, Outcome outcome, TransactionStats stats, Optional<TxnError> error) {
-            events.add(id + " " + outcome + " " + stats.records() + " " + stats.offsets() + " " + error.isPresent());
+            events.add(id + " " + outcome + " " + stats.records() + " " + stats.inputPartitions() + " "
+                    + error.isPresent());
         }
 
         @Override

@@ -7,10 +7,30 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class PendingBatchTest {
+
+    @Test
+    void aMissedDeadlineSuggestsAMissingTopicUntilTheClientKnowsIt() {
+        for (boolean known : List.of(false, true)) {
+            PendingBatch batch = new PendingBatch(
+                    List.of(new ProducerRecord<>("out", new byte[0])), Deadline.in(Duration.ZERO), null);
+            batch.startSending(ProducerSettings.builder()
+                    .bootstrapServers("localhost:1")
+                    .transactionalId("pool")
+                    .build());
+            if (known) {
+                batch.metadataArrived();
+            }
+
+            assertThat(batch.await(() -> ""))
+                    .asString()
+                    .contains(known ? "was sending the records" : "[out] may not exist");
+        }
+    }
 
     /** Each part costs a request, so an ordinary batch must have only one. A record is written as topic:bytes. */
     @ParameterizedTest

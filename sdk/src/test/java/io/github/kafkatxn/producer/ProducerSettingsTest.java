@@ -47,13 +47,15 @@ class ProducerSettingsTest {
 
     @Test
     void variablesAreReplacedByTheValuesOfTheirProvider(@TempDir Path folder) throws IOException {
-        Path file = Files.writeString(folder.resolve("kafka.properties"), "timeout=1234");
+        Path file = Files.writeString(folder.resolve("kafka.properties"), "timeout=1234\npod=pod-0");
         ProducerSettings settings = valid().property("config.providers", "file")
                 .property("config.providers.file.class", FileConfigProvider.class.getName())
                 .property("request.timeout.ms", "${file:" + file + ":timeout}")
+                .transactionalId("${file:" + file + ":pod}")
                 .build();
 
         assertThat(settings.properties()).containsEntry("request.timeout.ms", "1234");
+        assertThat(settings.transactionalId()).isEqualTo("pod-0");
     }
 
     /** {@code delivery.timeout.ms} must not be longer than {@code transaction.timeout.ms}. */
@@ -96,7 +98,7 @@ class ProducerSettingsTest {
 
     @Test
     void fixedPropertiesMayBeSetToTheirFixedValues() {
-        assertThat(valid().property("enable.idempotence", "true")
+        assertThat(valid().property("enable.idempotence", "True ")
                         .property("acks", "-1")
                         .property("transaction.two.phase.commit.enable", false)
                         .build()

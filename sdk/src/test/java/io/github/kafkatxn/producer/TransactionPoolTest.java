@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.metrics.TransactionMetrics;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult.Committed;
 import io.github.kafkatxn.result.BatchResult.NotCommitted;
 import io.github.resilience4j.retry.RetryConfig;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -70,6 +72,20 @@ class TransactionPoolTest {
                         assertThat(not.error().message()).contains("100 ms");
                     });
             assertThat(pool.run(Duration.ofMillis(100), batch -> {})).isEqualTo(new Committed());
+        }
+    }
+
+    @Test
+    void aMeterCountsFailedCallsAlthoughNoTransactionBegins() {
+        SimpleMeterRegistry registry = new SimpleMeterRegistry();
+        try (TransactionMetrics metrics = TransactionMetrics.create(registry);
+                TransactionPool<String, String> pool =
+                        start(SETTINGS.toBuilder().listener(metrics).build(), 1)) {
+            assertThat(pool.run(Duration.ofMillis(100), batch -> batch.send(new ProducerRecord<>("out", "a"))))
+                    .isInstanceOf(NotCommitted.class);
+
+            assertThat(registry.get("kafka.txn.failed.batches").counter().count())
+                    .isEqualTo(1);
         }
     }
 

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.TxnError;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -13,8 +16,10 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.MockShareConsumer;
+import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that need no broker. */
 class TransactionalShareConsumerTest {
@@ -34,6 +39,20 @@ class TransactionalShareConsumerTest {
         assertThatThrownBy(() -> create(Map.of("group.id", " ")))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("group.id");
+    }
+
+    @Test
+    void theGroupIdMayComeFromAConfigProvider(@TempDir Path folder) throws IOException {
+        Path file = Files.writeString(folder.resolve("kafka.properties"), "group=workers");
+        try (TransactionalShareConsumer<String, String> consumer = create(Map.of(
+                "config.providers",
+                "file",
+                "config.providers.file.class",
+                FileConfigProvider.class.getName(),
+                "group.id",
+                "${file:" + file + ":group}"))) {
+            assertThat(consumer.shareGroupMetadata().orElseThrow().groupId()).isEqualTo("workers");
+        }
     }
 
     @Test

@@ -41,7 +41,6 @@ final class Instance {
                 // Fewer transactions, because the brokers and all instances share this machine.
                 .commitInterval(Duration.ofMillis(100))
                 .listener(metrics)
-                .transactionListener(metrics)
                 .build()) {
             processor.start();
             Thread input = new Thread(() -> stopOnRequest(processor), "stdin");

@@ -88,7 +88,6 @@ final class CopyWithProcessor implements TransactionListener, ProcessorListener 
                 .commitInterval(Duration.ofMillis(100))
                 .producerProperty("interceptor.classes", PhaseInterceptor.class.getName())
                 .producerProperty(PROPERTY, this)
-                .transactionListener(this)
                 .listener(this)
                 .on(stringTopic(input), this::transform)
                 .build()) {

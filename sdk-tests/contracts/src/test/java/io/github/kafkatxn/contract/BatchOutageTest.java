@@ -12,6 +12,7 @@ import io.github.kafkatxn.processor.Topic;
 import java.net.ConnectException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -46,6 +47,26 @@ class BatchOutageTest {
 
         assertThat(sizes).containsExactly(100, 1, 1, 99);
         assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactlyElementsOf(values);
+    }
+
+    /** Each batch uses all permits of a service, so the next call fails too. */
+    @Test
+    void aBatchThatExceedsARateLimitIsRepeatedOnlyOnce(ReferenceCluster kafka) {
+        kafka.createTopics("in:1");
+        IntStream.range(0, 20).forEach(value -> kafka.produce("in", null, "order"));
+        List<Integer> batches = new CopyOnWriteArrayList<>();
+        AtomicBoolean exhausted = new AtomicBoolean();
+
+        process(kafka, (records, outputs) -> {
+            if (records.size() > 1) {
+                batches.add(records.size());
+            }
+            if (exhausted.getAndSet(records.size() > 1) || records.size() > 1) {
+                throw new ConnectException("Too many requests");
+            }
+        });
+
+        assertThat(batches).containsExactly(20, 19);
     }
 
     /**

@@ -54,7 +54,6 @@ abstract class CooperativeRebalanceContract extends ProcessorContract {
     private ProcessorBuilder<ExactlyOnceProcessor> copy(Topics topics, ProcessorEvents events) {
         return withLongTimeouts(withDefaults(topics))
                 .listener(events)
-                .transactionListener(events)
                 .consumerProperty("group.protocol", "classic")
                 .consumerProperty("partition.assignment.strategy", CooperativeStickyAssignor.class.getName())
                 .consumerProperty("heartbeat.interval.ms", 300)

@@ -32,15 +32,12 @@ abstract class FailingRecordsContract extends ProcessorContract {
         feedUniqueKeys(topics, 0, 200);
         ProcessorEvents events = new ProcessorEvents();
 
-        start(withLongTimeouts(withDefaults(topics))
-                .listener(events)
-                .transactionListener(events)
-                .on(topics.input(), (record, outputs) -> {
-                    outputs.send(topics.output(), record.key(), record.value());
-                    if (isBad(record.value())) {
-                        throw new IllegalStateException("always fails");
-                    }
-                }));
+        start(withLongTimeouts(withDefaults(topics)).listener(events).on(topics.input(), (record, outputs) -> {
+            outputs.send(topics.output(), record.key(), record.value());
+            if (isBad(record.value())) {
+                throw new IllegalStateException("always fails");
+            }
+        }));
         awaitLagZero(topics);
 
         List<String> bad =

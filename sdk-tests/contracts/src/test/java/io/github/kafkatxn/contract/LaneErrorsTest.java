@@ -67,9 +67,8 @@ class LaneErrorsTest extends ProcessorContract {
         StopReason reason = awaitStop(processor);
 
         assertThat(reason.kind()).isEqualTo(Kind.UNEXPECTED);
-        assertThat(reason.error())
-                .hasValueSatisfying(
-                        error -> assertThat(rootOf(error.cause())).hasMessageContaining("cannot be initialised"));
+        assertThat(reason.cause())
+                .hasValueSatisfying(cause -> assertThat(rootOf(cause)).hasMessageContaining("cannot be initialised"));
         assertThat(processor.stopReason()).hasValue(reason);
         assertThat(probe().committedOffset(topics.group(), topics.partition(0)).orElse(0))
                 .isZero();

@@ -186,6 +186,21 @@ class PoolFailuresTest extends ProducerContract {
         assertThat(probe().committedValues(out)).containsExactly("a");
     }
 
+    @Test
+    void aRecordForAPartitionOfAMissingTopicFreesItsProducerAtTheDeadline() {
+        String out = topic("out");
+        String missing = unique("missing");
+        try (TransactionPool<String, String> pool =
+                pool(withCallTimeout(Duration.ofMinutes(5)).property("max.block.ms", 300_000), 1)) {
+            assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
+
+            assertThat(pool.run(Duration.ofSeconds(2), batch -> batch.send(new ProducerRecord<>(missing, 0, "k", "x"))))
+                    .isInstanceOf(NotCommitted.class);
+
+            assertThat(send(pool, LONG, out, "b")).isInstanceOf(Committed.class);
+        }
+    }
+
     /** The coordinator responds after the deadline of the call. */
     @Test
     void theMetersCountACallThatIsInDoubt() {
@@ -207,6 +222,8 @@ class PoolFailuresTest extends ProducerContract {
             assertThat(send(pool, LONG, out, "c")).isInstanceOf(Committed.class);
 
             assertThat(registry.get("kafka.txn.in.doubt").counter().count()).isEqualTo(1);
+            assertThat(registry.get("kafka.txn.failed.batches").counter().count())
+                    .isEqualTo(1);
         }
     }
 

@@ -77,7 +77,7 @@ abstract class ProcessorContract extends TopicsContract {
 
     /** As {@link #settings(Topics, Protocol)}, with a listener for all events. */
     ProcessorBuilder<ExactlyOnceProcessor> settings(Topics topics, Protocol protocol, ProcessorEvents events) {
-        return settings(topics, protocol).listener(events).transactionListener(events);
+        return settings(topics, protocol).listener(events);
     }
 
     /** Begins to build a processor with short timeouts that stops at a record it cannot process. */

@@ -57,7 +57,7 @@ abstract class ProcessorDeadLetterContract extends ProcessorContract {
         assertThat(events.deadLetters()).singleElement().satisfies(dead -> {
             assertThat(dead.partition()).isEqualTo(topics.partition(0));
             assertThat(dead.offset()).isEqualTo(7);
-            assertThat(dead.error().cause()).hasMessage("cannot do " + BAD);
+            assertThat(dead.cause()).hasMessage("cannot do " + BAD);
         });
         assertThat(probe().committedRecords(topics.deadLetters()))
                 .singleElement()

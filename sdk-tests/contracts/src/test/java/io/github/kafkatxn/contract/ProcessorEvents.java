@@ -25,7 +25,7 @@ public final class ProcessorEvents implements ProcessorListener, TransactionList
      * @param offset its offset
      * @param error why it could not be processed
      */
-    public record Dead(TopicPartition partition, long offset, TxnError error) {}
+    public record Dead(TopicPartition partition, long offset, Throwable cause) {}
 
     /**
      * The position of a partition was reset.
@@ -158,8 +158,8 @@ public final class ProcessorEvents implements ProcessorListener, TransactionList
     }
 
     @Override
-    public void onDeadLetter(int lane, TopicPartition partition, long offset, TxnError error) {
-        deadLetters.add(new Dead(partition, offset, error));
+    public void onDeadLetter(int lane, TopicPartition partition, long offset, Throwable cause) {
+        deadLetters.add(new Dead(partition, offset, cause));
     }
 
     @Override

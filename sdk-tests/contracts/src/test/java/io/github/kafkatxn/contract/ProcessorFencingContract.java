@@ -88,7 +88,7 @@ abstract class ProcessorFencingContract extends ProcessorContract {
                 .filter(processor -> processor.stopReason().isPresent())
                 .findFirst()
                 .orElseThrow();
-        assertThat(awaitStop(stopped).kind()).isEqualTo(Kind.FENCED);
+        assertThat(awaitStop(stopped).kind()).isEqualTo(Kind.DUPLICATE_INSTANCE_NAME);
         assertThat(awaitStop(stopped).message()).contains("same instance name", topics.group() + "/a");
         both.remove(stopped);
         feed(topics, 0, 5);

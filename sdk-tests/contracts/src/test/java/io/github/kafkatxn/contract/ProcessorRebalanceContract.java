@@ -207,7 +207,7 @@ abstract class ProcessorRebalanceContract extends ProcessorContract {
                 .flatMap(Optional::stream)
                 .toList();
         assertThat(reasons).singleElement().satisfies(reason -> {
-            assertThat(reason.kind()).isEqualTo(Kind.DUPLICATE_INSTANCE);
+            assertThat(reason.kind()).isEqualTo(Kind.DUPLICATE_GROUP_INSTANCE_ID);
             assertThat(reason.message()).contains("group.instance.id");
         });
         if (protocol == Protocol.CONSUMER) {

@@ -39,9 +39,7 @@ abstract class ProcessorUsageContract extends ProcessorContract {
 
         start(settings(topics, Protocol.CONSUMER)
                 .listener(throwing)
-                .transactionListener(throwing)
                 .listener(events)
-                .transactionListener(events)
                 .maxAttempts(2)
                 .on(topics.input(), (record, outputs) -> {
                     outputs.send(topics.output(), record.key(), record.value());
@@ -225,7 +223,7 @@ abstract class ProcessorUsageContract extends ProcessorContract {
         }
 
         @Override
-        public void onDeadLetter(int lane, TopicPartition partition, long offset, TxnError error) {
+        public void onDeadLetter(int lane, TopicPartition partition, long offset, Throwable cause) {
             throw new AssertionError(MESSAGE);
         }
 

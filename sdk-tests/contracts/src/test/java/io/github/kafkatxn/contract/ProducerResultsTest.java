@@ -116,7 +116,7 @@ class ProducerResultsTest extends ProducerContract {
                     .orElseThrow();
         }
 
-        assertThat(transaction.commit().orElseThrow().offsets()).isEqualTo(2);
+        assertThat(transaction.commit().orElseThrow().inputPartitions()).isEqualTo(2);
     }
 
     @Test

@@ -44,8 +44,7 @@ abstract class ShareFaults extends ShareContract {
         FaultRule unanswered = committed ? commits.dropAfterHandling() : commits.dropBeforeHandling();
         ProcessorBuilder<ShareProcessor> settings = settings(topics)
                 .producerProperty("transaction.timeout.ms", 3_000)
-                .listener(events)
-                .transactionListener(events);
+                .listener(events);
         startShare(topics, settings, transform);
         eventually("an abandoned transaction")
                 .until(() -> !events.doubts().isEmpty() && events.ends().contains(Outcome.ABANDONED));

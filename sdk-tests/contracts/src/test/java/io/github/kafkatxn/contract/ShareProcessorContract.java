@@ -118,7 +118,7 @@ abstract class ShareProcessorContract extends ShareContract {
         assertAllDone(topics);
         assertThat(events.deadLetters()).singleElement().satisfies(dead -> {
             assertThat(dead.offset()).isEqualTo(17);
-            assertThat(dead.error().cause()).hasMessage("poison");
+            assertThat(dead.cause()).hasMessage("poison");
         });
         assertThat(tries).as("tries of the record").hasValue(2);
         assertThat(probe().committedRecords(topics.deadLetters()))
@@ -269,7 +269,7 @@ abstract class ShareProcessorContract extends ShareContract {
         assertThat(tried).isEmpty();
         assertThat(events.deadLetters())
                 .singleElement()
-                .satisfies(dead -> assertThat(dead.error().cause()).message().containsPattern("delivered [4-9] times"));
+                .satisfies(dead -> assertThat(dead.cause()).message().containsPattern("delivered [4-9] times"));
     }
 
     @ParameterizedTest

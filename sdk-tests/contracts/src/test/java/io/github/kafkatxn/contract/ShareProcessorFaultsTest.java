@@ -270,8 +270,7 @@ class ShareProcessorFaultsTest extends ShareFaults {
                 topics,
                 withLongTimeouts(settings(topics))
                         .consumerProperty("max.poll.records", 10)
-                        .listener(events)
-                        .transactionListener(events),
+                        .listener(events),
                 topics.copy());
 
         assertAllDone(topics);

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.jdbc.internal.ManagedDataSources;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.jdbc.internal.ManagedDataSources;
 import io.github.kafkatxn.processor.DatabaseTransform;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.util.Locale;
 import java.util.Objects;
 import javax.sql.DataSource;
 import org.apache.kafka.common.config.ConfigException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The database of the application, and the names of the tables that this library keeps in it. Supports PostgreSQL,
@@ -20,15 +20,11 @@ import org.jspecify.annotations.Nullable;
 public final class Database {
     private static final String DEFAULT_PREFIX = "kafka_txn_";
 
-    final JdbcTransaction.Factory transactions;
+    final DataSource dataSource;
     final String tablePrefix;
 
-    /** Null if the application provides the transactions. */
-    final @Nullable DataSource dataSource;
-
-    private Database(JdbcTransaction.Factory transactions, @Nullable DataSource dataSource, String tablePrefix) {
+    private Database(DataSource dataSource, String tablePrefix) {
         this.dataSource = dataSource;
-        this.transactions = transactions;
         this.tablePrefix = tablePrefix;
     }
 
@@ -39,22 +35,7 @@ public final class Database {
      * @param dataSource should be a connection pool, because each transaction takes a connection and closes it
      */
     public static Database of(DataSource dataSource) {
-        Objects.requireNonNull(dataSource, "dataSource");
-        return new Database(
-                () -> ManagedDataSources.find(dataSource)
-                        .orElse(() -> new ConnectionTransaction(dataSource))
-                        .begin(),
-                dataSource,
-                DEFAULT_PREFIX);
-    }
-
-    /**
-     * {@return a database whose transactions a framework manages} Does not connect.
-     *
-     * @param transactions begins transactions
-     */
-    public static Database managedBy(JdbcTransaction.Factory transactions) {
-        return new Database(Objects.requireNonNull(transactions, "transactions"), null, DEFAULT_PREFIX);
+        return new Database(Objects.requireNonNull(dataSource, "dataSource"), DEFAULT_PREFIX);
     }
 
     /**
@@ -68,7 +49,7 @@ public final class Database {
             throw new IllegalArgumentException("the table prefix '" + prefix + "' must have 1 to 50 letters, digits and"
                     + " underscores, and may follow a schema, such as billing.kafka_");
         }
-        return new Database(transactions, dataSource, prefix);
+        return new Database(dataSource, prefix);
     }
 
     /**
@@ -113,8 +94,15 @@ public final class Database {
         }
     }
 
+    /** {@return a new transaction, which the caller closes} */
+    JdbcTransaction begin() throws SQLException {
+        return ManagedDataSources.find(dataSource)
+                .orElse(() -> new ConnectionTransaction(dataSource))
+                .begin();
+    }
+
     <T> T inTransaction(Sql.SqlFunction<Sql, T> work) throws SQLException {
-        try (JdbcTransaction transaction = transactions.begin()) {
+        try (JdbcTransaction transaction = begin()) {
             T result = work.apply(new Sql(transaction.connection(), tablePrefix));
             transaction.commit();
             return result;

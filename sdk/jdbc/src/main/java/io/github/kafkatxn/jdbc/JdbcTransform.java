@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.processor.DatabaseTransform;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import io.github.kafkatxn.processor.DatabaseTransform.UnavailableException;
@@ -128,7 +129,7 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
 
     private JdbcTransaction connect() {
         try {
-            return database.transactions.begin();
+            return database.begin();
         } catch (ConfigException e) {
             throw e;
         } catch (SQLException | RuntimeException e) {

@@ -112,12 +112,9 @@ public final class Outbox implements AutoCloseable {
         }
     }
 
-    /**
-     * {@return the data source that the relay reads; empty with {@link Database#managedBy}} Pass {@link #send} only
-     * connections to this database.
-     */
-    public Optional<DataSource> dataSource() {
-        return Optional.ofNullable(database.dataSource);
+    /** {@return the data source that the relay reads} Pass {@link #send} only connections to this database. */
+    public DataSource dataSource() {
+        return database.dataSource;
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import io.github.kafkatxn.processor.DatabaseTransform.UnavailableException;
 import io.github.kafkatxn.processor.Outputs;

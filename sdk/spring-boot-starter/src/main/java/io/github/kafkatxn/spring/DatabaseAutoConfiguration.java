@@ -11,7 +11,6 @@ import java.util.Objects;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.config.BeanDefinition;
@@ -52,8 +51,13 @@ public final class DatabaseAutoConfiguration {
     DatabaseAutoConfiguration() {}
 
     @Bean
-    TransactionManagers kafkaTxnTransactionManagers(ListableBeanFactory beans) {
+    TransactionManagers kafkaTxnTransactionManagers(ConfigurableListableBeanFactory beans) {
         return new TransactionManagers(beans);
+    }
+
+    @Bean
+    static TransactionManagers.JpaTracker kafkaTxnJpaTracker() {
+        return new TransactionManagers.JpaTracker();
     }
 
     /** Not lazy, because a transform can use a data source without any bean of this class. */

@@ -35,7 +35,7 @@ final class Instrumentation implements AutoCloseable {
 
     void addTo(String name, ProcessorBuilder<?> processor) {
         processor.transactionListener(observations);
-        metrics(name).ifPresent(meters -> processor.listener(meters).transactionListener(meters));
+        metrics(name).ifPresent(processor::listener);
     }
 
     void addTo(String name, ProducerSettings.Builder producer) {

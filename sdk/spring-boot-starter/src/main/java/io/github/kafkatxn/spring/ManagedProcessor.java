@@ -166,7 +166,8 @@ public final class ManagedProcessor {
 
     synchronized void contextStarted() {
         contextRunning = true;
-        if (properties.autoStartup()) {
+        // Spring stops a cached test context and starts it again, but does not repeat its ApplicationRunners.
+        if (properties.autoStartup() || processor != null) {
             restart();
         }
     }

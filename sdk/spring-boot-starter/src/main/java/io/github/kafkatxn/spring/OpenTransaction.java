@@ -28,23 +28,27 @@ final class OpenTransaction implements TransactionSynchronization, PriorityOrder
         this.resourceKey = TransactionManagers.resourceKey(dataSource);
     }
 
-    /** Marks all later transactions of the manager. */
-    static void track(AbstractPlatformTransactionManager manager, DataSource dataSource) {
+    /** Marks all later transactions of the manager. A second call has no effect. */
+    static synchronized void track(AbstractPlatformTransactionManager manager, DataSource dataSource) {
         // A copy, because another thread may already iterate over the listeners.
         List<TransactionExecutionListener> listeners =
                 new CopyOnWriteArrayList<>(manager.getTransactionExecutionListeners());
-        listeners.add(new TransactionExecutionListener() {
-            @Override
-            public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
-                if (failure == null
-                        && transaction instanceof TransactionStatus status
-                        && status.isNewTransaction()
-                        && TransactionSynchronizationManager.isSynchronizationActive()) {
-                    TransactionSynchronizationManager.registerSynchronization(new OpenTransaction(dataSource, status));
-                }
+        if (listeners.stream().noneMatch(Tracker.class::isInstance)) {
+            listeners.add(new Tracker(dataSource));
+            manager.setTransactionExecutionListeners(listeners);
+        }
+    }
+
+    private record Tracker(DataSource dataSource) implements TransactionExecutionListener {
+        @Override
+        public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+            if (failure == null
+                    && transaction instanceof TransactionStatus status
+                    && status.isNewTransaction()
+                    && TransactionSynchronizationManager.isSynchronizationActive()) {
+                TransactionSynchronizationManager.registerSynchronization(new OpenTransaction(dataSource, status));
             }
-        });
-        manager.setTransactionExecutionListeners(listeners);
+        }
     }
 
     /** {@return the innermost transaction of this thread, if it belongs to the data source and has not ended} */
@@ -70,7 +74,7 @@ final class OpenTransaction implements TransactionSynchronization, PriorityOrder
         }
     }
 
-    private static boolean isCalledByJpaProvider() {
+    static boolean isCalledByJpaProvider() {
         return StackWalker.getInstance()
                 .walk(frames -> frames.map(StackWalker.StackFrame::getClassName)
                         .filter(name -> !name.startsWith("org.hibernate.proxy."))

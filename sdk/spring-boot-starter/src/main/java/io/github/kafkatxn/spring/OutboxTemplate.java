@@ -13,7 +13,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
  * Adds records to the {@link Outbox} in the current {@code @Transactional} method. Its exceptions are unchecked, so
- * Spring rolls the transaction back. The bean needs {@code kafka-txn.outbox.name}. Thread-safe.
+ * Spring rolls the transaction back. The bean needs {@code kafka-txn.outbox.name}. Inject it without {@code @Lazy},
+ * also into an entity listener. Thread-safe.
  */
 public final class OutboxTemplate {
     private final Supplier<Outbox> outbox;
@@ -64,7 +65,7 @@ public final class OutboxTemplate {
                                 + " JpaTransactionManager bean of this DataSource. A listener or synchronization must call it"
                                 + " before the commit"));
         Outbox target = outbox.get();
-        Object relayed = TransactionManagers.resourceKey(target.dataSource().orElse(dataSource));
+        Object relayed = TransactionManagers.resourceKey(target.dataSource());
         if (!relayed.equals(TransactionManagers.resourceKey(dataSource))) {
             throw new IllegalStateException("OutboxTemplate writes to the primary DataSource, but the relay reads the"
                     + " Database bean, which has another DataSource. Declare a @Primary Database bean for the primary"

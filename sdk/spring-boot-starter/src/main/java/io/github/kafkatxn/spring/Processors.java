@@ -53,7 +53,7 @@ public final class Processors implements SmartLifecycle {
             if (other != null) {
                 throw new IllegalArgumentException("the processors " + other + " and " + name + " have group-id="
                         + own.groupId() + " and instance=" + own.instance() + ", so they would fence each other."
-                        + " Add the name of the bean to each instance");
+                        + " Give each processor its own value of the property instance");
             }
             all.put(name, new ManagedProcessor(name, definition, own, factory));
         });

@@ -1,6 +1,6 @@
 package io.github.kafkatxn.spring;
 
-import io.github.kafkatxn.jdbc.JdbcTransaction;
+import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import java.sql.Connection;
 import java.sql.SQLTransactionRollbackException;
 import javax.sql.DataSource;

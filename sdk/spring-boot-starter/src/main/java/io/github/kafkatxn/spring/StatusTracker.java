@@ -102,7 +102,7 @@ final class StatusTracker implements ProcessorListener {
     }
 
     @Override
-    public synchronized void onDeadLetter(int lane, TopicPartition partition, long offset, TxnError error) {
+    public synchronized void onDeadLetter(int lane, TopicPartition partition, long offset, Throwable cause) {
         lastCommit = Instant.now();
     }
 

@@ -1,22 +1,19 @@
 package io.github.kafkatxn.spring;
 
-import io.github.kafkatxn.jdbc.JdbcTransaction;
+import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.jdbc.internal.ManagedDataSources;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactoryUtils;
-import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
@@ -42,11 +39,10 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
 
     private record Managed(DataSource dataSource, PlatformTransactionManager manager) {}
 
-    private final ListableBeanFactory beans;
-    private final Set<PlatformTransactionManager> tracked = ConcurrentHashMap.newKeySet();
+    private final ConfigurableListableBeanFactory beans;
     private volatile List<Managed> all;
 
-    TransactionManagers(ListableBeanFactory beans) {
+    TransactionManagers(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
         this.all = search();
     }
@@ -54,7 +50,7 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
     private List<Managed> search() {
         List<Managed> found = new ArrayList<>();
         // A search for a subtype would miss a bean that is declared with the interface and does not exist yet.
-        Collection<TransactionManager> managers = ofType(beans, TransactionManager.class);
+        List<TransactionManager> managers = ofType(TransactionManager.class);
         // JPA comes first, because JdbcTemplate joins a transaction of JPA, but JPA does not join one of JDBC.
         for (TransactionManager manager : managers) {
             if (HAS_JPA && manager instanceof JpaTransactionManager jpa) {
@@ -68,22 +64,38 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
         }
         // Spring Boot creates no JdbcTransactionManager if Kafka has a manager, or if no data source is primary.
         if (managers.stream().allMatch(KafkaTransactionManager.class::isInstance)) {
-            ofType(beans, DataSource.class).forEach(each -> add(found, each, new JdbcTransactionManager(each)));
+            ofType(DataSource.class).forEach(each -> add(found, each, new JdbcTransactionManager(each)));
         }
         return found;
     }
 
-    private static <T> Collection<T> ofType(ListableBeanFactory beans, Class<T> type) {
-        return BeanFactoryUtils.beansOfTypeIncludingAncestors(beans, type).values();
+    /** {@return the beans of a type, the primary one first} */
+    private <T> List<T> ofType(Class<T> type) {
+        List<T> found = new ArrayList<>();
+        BeanFactoryUtils.beansOfTypeIncludingAncestors(beans, type).forEach((name, bean) -> {
+            boolean primary = beans.containsBeanDefinition(name)
+                    && beans.getBeanDefinition(name).isPrimary();
+            found.add(primary ? 0 : found.size(), bean);
+        });
+        return found;
     }
 
     /** The parameter has an interface type, so that the JVM can verify this class without JPA. */
-    private void add(List<Managed> found, @Nullable DataSource dataSource, PlatformTransactionManager manager) {
+    private static void add(List<Managed> found, @Nullable DataSource dataSource, PlatformTransactionManager manager) {
         if (dataSource != null) {
             found.add(new Managed(dataSource, manager));
-            if (tracked.add(manager)) {
-                OpenTransaction.track((AbstractPlatformTransactionManager) manager, dataSource);
+            OpenTransaction.track((AbstractPlatformTransactionManager) manager, dataSource);
+        }
+    }
+
+    /** Tracks a manager of JPA from its creation, so that a bean can use the outbox before the second search. */
+    static final class JpaTracker implements BeanPostProcessor {
+        @Override
+        public Object postProcessAfterInitialization(Object bean, String name) {
+            if (HAS_JPA && bean instanceof JpaTransactionManager jpa && jpa.getDataSource() != null) {
+                OpenTransaction.track((AbstractPlatformTransactionManager) bean, jpa.getDataSource());
             }
+            return bean;
         }
     }
 
@@ -110,12 +122,16 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
         }
     }
 
-    /** {@return whether Spring is creating an entity manager factory now, and thus its entity listeners} */
+    /**
+     * {@return whether Spring is creating an entity manager factory now, and thus its entity listeners} With a
+     * background bootstrap, JPA creates the listeners later, on another thread.
+     */
     static boolean isCreatingJpa(ConfigurableListableBeanFactory beans) {
         return HAS_JPA
-                && Stream.of(beans.getBeanNamesForType(AbstractEntityManagerFactoryBean.class, true, false))
-                        .map(BeanFactoryUtils::transformedBeanName)
-                        .anyMatch(beans::isCurrentlyInCreation);
+                && (OpenTransaction.isCalledByJpaProvider()
+                        || Stream.of(beans.getBeanNamesForType(AbstractEntityManagerFactoryBean.class, true, false))
+                                .map(BeanFactoryUtils::transformedBeanName)
+                                .anyMatch(beans::isCurrentlyInCreation));
     }
 
     private static boolean hasTenants(Object factory) {

@@ -21,23 +21,30 @@ import jakarta.persistence.LockModeType;
 import jakarta.persistence.PostPersist;
 import jakarta.persistence.PostUpdate;
 import jakarta.persistence.Version;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
@@ -172,6 +179,73 @@ class JpaTest {
         assertThat(kafka.records("orders"))
                 .extracting(TopicRecord::value)
                 .containsExactly("receipt", "before the stop");
+    }
+
+    @Test
+    @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void anEntityListenerMayInjectTheOutboxDuringABackgroundBootstrap(ReferenceCluster kafka) {
+        application(kafka)
+                .withBean("applicationTaskExecutor", SimpleAsyncTaskExecutor.class)
+                .withPropertyValues("kafka-txn.outbox.name=outbox", "spring.jpa.bootstrap=async")
+                .run(context -> {
+                    storeReceipt(
+                            context.getBean(EntityManagerFactory.class), context.getBean(JpaTransactionManager.class));
+                    eventually().until(() -> !kafka.records("orders").isEmpty());
+                });
+    }
+
+    @Test
+    void anEntityListenerMaySendWhileABeanStarts(ReferenceCluster kafka) {
+        application(kafka)
+                .withUserConfiguration(FirstReceipt.class)
+                .withPropertyValues("kafka-txn.outbox.name=outbox")
+                .run(context -> {
+                    assertThat(context).hasNotFailed();
+                    eventually().until(() -> !kafka.records("orders").isEmpty());
+                });
+    }
+
+    static class FirstReceipt {
+        FirstReceipt(EntityManagerFactory factory, PlatformTransactionManager manager) {
+            storeReceipt(factory, manager);
+        }
+    }
+
+    private static void storeReceipt(EntityManagerFactory factory, PlatformTransactionManager manager) {
+        new TransactionTemplate(manager)
+                .executeWithoutResult(status -> SharedEntityManagerCreator.createSharedEntityManager(factory)
+                        .persist(new Receipt()));
+    }
+
+    @Test
+    void thePrimaryOfTwoTransactionManagersRunsTheTransactions(ReferenceCluster kafka) {
+        application(kafka).withUserConfiguration(TwoManagers.class).run(context -> {
+            DataSource dataSource = context.getBean(DataSource.class);
+            List<TransactionExecution> begun = new ArrayList<>();
+            context.getBean(JpaTransactionManager.class).addListener(new TransactionExecutionListener() {
+                @Override
+                public void beforeBegin(TransactionExecution transaction) {
+                    begun.add(transaction);
+                }
+            });
+
+            Database.of(dataSource).createTables();
+
+            assertThat(begun).isNotEmpty();
+        });
+    }
+
+    static class TwoManagers {
+        @Bean
+        JpaTransactionManager audit(EntityManagerFactory factory) {
+            return new JpaTransactionManager(factory);
+        }
+
+        @Bean
+        @Primary
+        JpaTransactionManager shop(EntityManagerFactory factory) {
+            return new JpaTransactionManager(factory);
+        }
     }
 
     private static ApplicationContextRunner application(ReferenceCluster kafka) {

@@ -42,6 +42,23 @@ abstract class LifecycleContract {
     }
 
     @Test
+    void aProcessorThatWasStartedByHandStartsAgainWithItsContext() {
+        shop.application(shop.pay)
+                .withPropertyValues("kafka-txn.processors.payments.auto-startup=false")
+                .run(context -> {
+                    context.stop();
+                    context.start();
+                    assertThat(payments(context).state()).isEqualTo(State.STOPPED);
+                    payments(context).restart();
+
+                    context.stop();
+                    context.start();
+
+                    assertThat(payments(context).state()).isIn(State.STARTING, State.RUNNING);
+                });
+    }
+
+    @Test
     void aRestartedContextContinuesWithTheSameMeters() {
         MeterRegistry meters = new SimpleMeterRegistry();
         shop.application(shop.pay).withBean(MeterRegistry.class, () -> meters).run(context -> {

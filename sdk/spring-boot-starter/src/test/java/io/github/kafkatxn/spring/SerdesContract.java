@@ -16,6 +16,7 @@ import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.springframework.kafka.support.serializer.JacksonJsonSerde;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Serdes of other libraries receive their settings from {@code spring.kafka.*}. */
 abstract class SerdesContract {
@@ -54,6 +55,21 @@ abstract class SerdesContract {
                 "spring.kafka.consumer.properties.spring.json.trusted.packages=*",
                 "spring.kafka.consumer.properties.spring.json.value.default.type=java.util.HashMap",
                 "spring.kafka.producer.properties.spring.json.add.type.headers=true");
+    }
+
+    @Test
+    void jsonOfJackson() {
+        assertRoundTrip(json("jackson-invoices", Invoice.class), new Invoice(250));
+    }
+
+    static <V> Topic<String, V> json(String name, Class<V> type) {
+        JsonMapper mapper = new JsonMapper();
+        return Topic.of(
+                name,
+                Serdes::String,
+                () -> Serdes.serdeFrom(
+                        (topic, value) -> value == null ? null : mapper.writeValueAsBytes(value),
+                        (topic, bytes) -> bytes == null ? null : mapper.readValue(bytes, type)));
     }
 
     @Test

@@ -88,6 +88,7 @@ public final class OutageExceptions {
                 || exception instanceof SQLRecoverableException
                 || isSchemaRegistryOutage(exception)
                 || HTTP_STATUSES.matcher(exception.getClass().getName()).matches()
+                || isGrpcOutage(exception)
                 || NETTY_AND_RESILIENCE4J.contains(exception.getClass().getName())
                 || isSpringDataOutage(exception)
                 || isHibernateTimeout(exception)
@@ -135,6 +136,13 @@ public final class OutageExceptions {
         return Stream.<Class<?>>iterate(exception.getClass(), Objects::nonNull, Class::getSuperclass)
                         .anyMatch(type -> SPRING_DATA.contains(type.getName()))
                 && Causes.of(exception).noneMatch(SQLException.class::isInstance);
+    }
+
+    /** A gRPC exception starts its message with the status code. */
+    private static boolean isGrpcOutage(Throwable exception) {
+        return exception.getClass().getName().startsWith("io.grpc.Status")
+                && Stream.of("UNAVAILABLE", "DEADLINE_EXCEEDED")
+                        .anyMatch(String.valueOf(exception.getMessage())::startsWith);
     }
 
     /** Hibernate has no exception class for the timeout of a transaction. */

@@ -1,11 +1,11 @@
-package io.github.kafkatxn.jdbc;
+package io.github.kafkatxn.jdbc.internal;
 
 import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * An open database transaction. Implement it only to let the transaction manager of a framework run the transactions of
- * this library. The thread that begins the transaction makes all calls.
+ * An open database transaction. The Spring Boot starter implements it with Spring's transaction manager. The thread
+ * that begins the transaction makes all calls.
  */
 public interface JdbcTransaction extends AutoCloseable {
 

@@ -1,6 +1,5 @@
 package io.github.kafkatxn.jdbc.internal;
 
-import io.github.kafkatxn.jdbc.JdbcTransaction;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
