@@ -23,7 +23,7 @@ public final class ProcessorEvents implements ProcessorListener, TransactionList
      *
      * @param partition the partition of the input record
      * @param offset its offset
-     * @param error why it could not be processed
+     * @param cause why it could not be processed
      */
     public record Dead(TopicPartition partition, long offset, Throwable cause) {}
 
