@@ -69,6 +69,9 @@ final class BufferedRecord {
 
     int failedAttempts;
 
+    /** How often a database transform has rejected the record while its connection was broken. */
+    int rejections;
+
     /** Number of failed attempts in a row that an outage has caused. */
     int outageAttempts;
 

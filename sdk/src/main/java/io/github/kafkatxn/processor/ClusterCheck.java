@@ -154,12 +154,22 @@ final class ClusterCheck {
                         + DELIVERY_LIMIT + "=" + value + " of the group " + settings.groupId
                         + ": the broker drops a record after its last delivery");
             }
-            warnIf(entry, "share.isolation.level", "read_uncommitted", "reads records of aborted transactions");
-            warnIf(entry, "share.auto.offset.reset", "latest", "skips records older than its first start");
+            warnIf(
+                    entry,
+                    "share.isolation.level",
+                    "read_uncommitted",
+                    "reads records of aborted transactions",
+                    "read_committed");
+            warnIf(
+                    entry,
+                    "share.auto.offset.reset",
+                    "latest",
+                    "skips old records, and can skip records that arrive while no instance runs,",
+                    "earliest (the guide share-groups.md says how to read records that were skipped)");
         }
     }
 
-    private void warnIf(ConfigEntry entry, String name, String value, String consequence) {
+    private void warnIf(ConfigEntry entry, String name, String value, String consequence, String remedy) {
         if (entry.name().equals(name) && value.equals(entry.value())) {
             LOG.warn(
                     "{}: the share group {} because of {}={}. Change it with kafka-configs.sh"
@@ -170,7 +180,7 @@ final class ClusterCheck {
                     value,
                     settings.groupId,
                     name,
-                    value.equals("latest") ? "earliest" : "read_committed");
+                    remedy);
         }
     }
 }

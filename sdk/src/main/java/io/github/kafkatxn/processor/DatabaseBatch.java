@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.client.RecordSize;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import io.github.kafkatxn.processor.DatabaseTransform.UnavailableException;
@@ -7,6 +8,7 @@ import io.github.kafkatxn.processor.StopReason.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.ConfigException;
@@ -23,6 +25,7 @@ import org.apache.kafka.common.config.ConfigException;
  */
 final class DatabaseBatch<K, V> {
     private static final int MAX_OUTPUT_BYTES = 1 << 20;
+    private static final int REJECTIONS_WITHOUT_ROLLBACK = 3;
 
     private final Lane lane;
     private final TransformWorker worker;
@@ -52,12 +55,7 @@ final class DatabaseBatch<K, V> {
         try {
             finished = first.queue.leaving ? 0 : transact(lane.databasePartitions.of(first.queue));
         } catch (Exception e) {
-            // If the rollback fails too, a broken connection has caused the first exception.
-            failed(Stream.of(e.getSuppressed())
-                    .filter(UnavailableException.class::isInstance)
-                    .map(Exception.class::cast)
-                    .findFirst()
-                    .orElse(e));
+            failed(withRollbackFailure(e));
             return;
         }
         lane.failures.outageWaitEnded(first);
@@ -166,6 +164,23 @@ final class DatabaseBatch<K, V> {
         return topic == null
                 ? letter
                 : new ProducerRecord<>(topic, null, letter.key(), letter.value(), letter.headers());
+    }
+
+    /**
+     * If the rollback has failed too, a broken connection has probably caused the first exception. But a pool also
+     * closes a connection after some errors that a record causes. So a repeated rejection of the record counts.
+     */
+    private Exception withRollbackFailure(Exception thrown) {
+        Optional<Throwable> rollback = Stream.of(thrown.getSuppressed())
+                .filter(UnavailableException.class::isInstance)
+                .findFirst();
+        boolean rejected =
+                suspects.size() == 1 && Causes.find(thrown, RejectedRecordException.class::isInstance) != null;
+        if (rollback.isEmpty() || (rejected && ++suspects.get(0).rejections >= REJECTIONS_WITHOUT_ROLLBACK)) {
+            return thrown;
+        }
+        return new UnavailableException(
+                StopReason.withoutPeriod(rollback.get().getMessage()) + ". First failure: " + thrown, thrown);
     }
 
     private void failed(Exception thrown) {

@@ -28,6 +28,8 @@ import org.slf4j.LoggerFactory;
  */
 public abstract sealed class Processor implements AutoCloseable permits ExactlyOnceProcessor, ShareProcessor {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
+    private static final String RESTART_ADVICE =
+            " (Correct this before a restart. Each start adds a delivery to the records that it acquires, and at maxDeliveries they become dead letters.)";
 
     final Settings settings;
     final StopSignal stop;
@@ -171,10 +173,11 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
                 LOG.info("{}: stopping. {}", settings.name, why.message());
             } else {
                 LOG.error(
-                        "{}: stopping, {}: {}",
+                        "{}: stopping, {}: {}{}",
                         settings.name,
                         why.kind(),
                         why.message(),
+                        settings.shareGroup ? RESTART_ADVICE : "",
                         why.cause().orElse(null));
             }
         } else if (why.kind() == Kind.UNEXPECTED

@@ -67,7 +67,9 @@ final class CollectedBatch<K, V> implements TransactionPool.Batch<K, V> {
         } catch (ClassCastException e) {
             throw new SerializationException(
                     serializer.getClass().getName() + " cannot serialize the " + part + " of a record for the topic "
-                            + topic + ". Give the pool a " + part + " serializer for this type: " + e.getMessage(),
+                            + topic + ". Give the pool a " + part
+                            + " serializer for this type (Spring Boot: spring.kafka.producer." + part + "-serializer): "
+                            + e.getMessage(),
                     e);
         }
     }

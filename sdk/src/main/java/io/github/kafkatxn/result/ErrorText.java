@@ -8,7 +8,6 @@ import org.apache.kafka.common.errors.ProducerFencedException;
 final class ErrorText {
     private static final String SAME_ID = " with the same transactional.id, and continue at the committed offsets";
     private static final String WITHOUT_OFFSET = " (without one, seek to the first record that you have read)";
-    private static final String CONTINUE = ", and continue with this producer.";
 
     private ErrorText() {}
 
@@ -71,18 +70,18 @@ final class ErrorText {
     private static void replay(StringBuilder text, Operation operation, Throwable cause) {
         text.append("abort the transaction, ");
         if (cause instanceof InvalidRecordStateException) {
-            text.append("call takeBack, acknowledge the records with RELEASE").append(CONTINUE);
+            text.append("call takeBack, acknowledge the records with RELEASE");
         } else if (operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS) {
-            text.append("call takeBack, process the same records again").append(CONTINUE);
+            text.append("call takeBack, process the same records again");
         } else {
             text.append("seek the assigned partitions to their committed offsets")
-                    .append(WITHOUT_OFFSET)
-                    .append(CONTINUE);
-            if (operation != Operation.SEND_OFFSETS) {
-                text.append(
-                        " A share consumer cannot seek; it processes the same records again (see ABORT_AND_REPLAY).");
-            }
+                    .append(WITHOUT_OFFSET);
+            text.append(
+                    operation == Operation.SEND_OFFSETS
+                            ? ""
+                            : " or, with a share consumer, process the same records again");
         }
+        text.append(", and continue with this producer.");
     }
 
     private static void retry(StringBuilder text, Operation operation, Throwable cause) {

@@ -17,6 +17,7 @@ import static io.github.kafkatxn.result.Operation.SEND_SHARE_ACKNOWLEDGEMENTS;
 import static io.github.kafkatxn.result.SampleExceptions.brokenState;
 import static io.github.kafkatxn.result.SampleExceptions.errorState;
 import static io.github.kafkatxn.result.SampleExceptions.invalidNeighbour;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.CommitFailedException;
@@ -27,6 +28,7 @@ import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -45,14 +47,21 @@ class ErrorClassifierInTransactionTest {
         row.check();
     }
 
+    @Test
+    void theDescriptionOmitsTheWholeNextStep() {
+        assertThat(ErrorClassifier.classify(SEND, new TimeoutException("expired"), USABLE)
+                        .withDetail("Check it.")
+                        .description())
+                .isEqualTo("send failed (ABORTABLE): TimeoutException: expired. Check it.");
+    }
+
     /** No error is RETRIABLE, because a second call could write the record twice. */
     static Stream<ClassifierRow> send() {
         return Stream.of(
                 row(SEND, new TimeoutException("expired"), USABLE, ABORTABLE, ABORT_AND_REPLAY)
                         .withMessage("abort the transaction, seek the assigned partitions to their committed offsets"
-                                + " (without one, seek to the first record that you have read), and continue"
-                                + " with this producer. A share consumer cannot seek; it processes the same records"
-                                + " again (see ABORT_AND_REPLAY)."),
+                                + " (without one, seek to the first record that you have read) or, with a share"
+                                + " consumer, process the same records again, and continue with this producer."),
                 row(SEND, Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(SEND, Errors.CORRUPT_MESSAGE, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(SEND, Errors.UNKNOWN_TOPIC_OR_PARTITION, USABLE, ABORTABLE, ABORT_AND_REPLAY),

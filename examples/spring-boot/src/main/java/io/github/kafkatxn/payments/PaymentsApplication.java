@@ -42,9 +42,6 @@ public class PaymentsApplication {
     }
 
     private static <V> Topic<String, V> json(String name, Class<V> type) {
-        return Topic.of(
-                name,
-                Serdes::String,
-                () -> new JacksonJsonSerde<V>(type).noTypeInfo().ignoreTypeHeaders());
+        return Topic.of(name, Serdes::String, () -> new JacksonJsonSerde<V>(type).ignoreTypeHeaders());
     }
 }

@@ -10,6 +10,7 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.CapturedLog;
 import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.Topic;
 import java.sql.Connection;
@@ -30,6 +31,7 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.metrics.JmxReporter;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
+import org.h2.jdbc.JdbcConnection;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -143,6 +145,67 @@ class OnH2Test extends DatabaseContract {
         shop.order("b");
         Shop.await(() -> unstable.hits() > 2 || zombie.stopReason().isPresent());
         assertThat(zombie.stopReason()).isEmpty();
+    }
+
+    /** The connection breaks by chance for one record, and because of the record for another one. */
+    @Test
+    void onlyARepeatedRejectionOnABrokenConnectionMakesADeadLetter() throws Exception {
+        AtomicInteger callsForGood = new AtomicInteger();
+        shop.order("good", "invalid", "last");
+        try (CapturedLog log = new CapturedLog()) {
+            shop.start((connection, order, outputs) -> {
+                shop.pay(connection, order, outputs);
+                if (order.value().equals("invalid")
+                        || (order.value().equals("good") && callsForGood.incrementAndGet() <= 2)) {
+                    connection.unwrap(JdbcConnection.class).close();
+                    throw new RejectedRecordException("the amount is not a number");
+                }
+            });
+
+            shop.assertPaid("good", "last");
+            assertThat(shop.valuesUntil(shop.deadLetters, "invalid")).containsExactly("invalid");
+            assertThat(log.lines("First failure")).isNotEmpty().allMatch(line -> line.contains("not a number"));
+        }
+    }
+
+    /** A killed job has left its id in the table, and the next job ends before {@code takeoverAfter}. */
+    @Test
+    void aRelayThatClosesTakesOverFromADeadOne(ReferenceCluster kafka) throws Exception {
+        Outbox killed = shop.outbox(shop.database);
+        shop.send(killed, List.of("a"));
+        shop.awaitEmpty("outbox");
+        killed.close();
+        shop.execute("UPDATE #relay SET owner_id = 'killed'");
+        AtomicInteger steps = new AtomicInteger();
+        Database observed = shop.database(ObservedDataSource.of(shop.pool, step -> steps.incrementAndGet()));
+
+        try (Outbox next = Outbox.builder(observed, kafka.bootstrapServers(), shop.name)
+                .takeoverAfter(Duration.ofHours(1))
+                .start()) {
+            Shop.await(() -> steps.get() > 0);
+            shop.send(next, List.of("b"));
+        }
+
+        assertThat(shop.valuesUntil(shop.payments, "b")).containsExactly("a", "b");
+    }
+
+    @Test
+    void theOutboxKeepsTheSerdesOfTwoTypesOnOneTopic() throws Exception {
+        AtomicInteger created = new AtomicInteger();
+        Topic<String, Integer> amounts = Topic.of(shop.payments.name(), Serdes::String, () -> {
+            created.incrementAndGet();
+            return Serdes.Integer();
+        });
+        Outbox outbox = shop.outbox(shop.database);
+        try (Connection connection = shop.pool.getConnection()) {
+            connection.setAutoCommit(false);
+            for (int i = 0; i < 3; i++) {
+                outbox.send(connection, amounts, "key", i);
+                outbox.send(connection, shop.payments, "key", "text");
+            }
+        }
+
+        assertThat(created).hasValue(1);
     }
 
     @Test

@@ -104,7 +104,8 @@ public final class Outbox implements AutoCloseable {
         } catch (SQLException e) {
             throw SqlErrors.isMissingTable(e)
                     ? new SQLSyntaxErrorException(
-                            database.missingTableMessage("add a record to the outbox", e),
+                            database.missingTableMessage("add a record to the outbox", e)
+                                    + ". If the tables exist in another schema than that of the connection, do not create them again: add their schema to the table prefix",
                             e.getSQLState(),
                             e.getErrorCode(),
                             e)
@@ -127,7 +128,8 @@ public final class Outbox implements AutoCloseable {
 
     /**
      * Stops the relay, and waits at most 10 seconds. An active relay first sends the waiting records, for up to 4
-     * seconds. Another instance or the next start sends the remaining records.
+     * seconds. Another relay takes over and does the same if the active one has made no progress for 2 seconds. Another
+     * instance or the next start sends the remaining records.
      */
     @Override
     public void close() {

@@ -14,6 +14,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
@@ -40,6 +41,7 @@ final class OutboxRelay {
     private static final Duration HEARTBEAT = Duration.ofMillis(500);
     private static final Duration LONGEST_BACKOFF = Duration.ofSeconds(5);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(8);
+    private static final Duration TAKEOVER_AT_CLOSE = Duration.ofSeconds(2);
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(4);
 
     private final String name;
@@ -90,26 +92,36 @@ final class OutboxRelay {
         }
     }
 
-    /** {@return the shared row at the time of the takeover, or null if the outbox is closed} */
+    /**
+     * {@return the shared row at the time of the takeover, or null if the outbox is closed} If rows wait at the close,
+     * this method waits until the active relay shows progress. Otherwise an application that never runs for
+     * {@code takeoverAfter} could not replace a crashed relay.
+     */
     private @Nullable RelayRow awaitTakeover() throws SQLException {
         long heartbeat = -1;
         long changed = 0;
         // Another relay may fail at the same row, so the failure remains until that row is gone.
         Optional<Long> unsent = failure == null ? Optional.empty() : tables.oldestId();
-        do {
+        for (boolean closing = false; true; closing = isClosedWithin(HEARTBEAT)) {
             RelayRow row = tables.relayRow();
+            if (closing && (row.heartbeat() != heartbeat || tables.oldestId().isEmpty())) {
+                return null;
+            }
             if (row.heartbeat() != heartbeat) {
                 heartbeat = row.heartbeat();
                 changed = System.nanoTime();
             }
-            if ((row.free() || System.nanoTime() - changed > takeoverAfter.toNanos()) && tables.takeOver(row)) {
+            Duration limit = closing ? TAKEOVER_AT_CLOSE : takeoverAfter;
+            if ((row.free() || System.nanoTime() - changed > limit.toNanos()) && tables.takeOver(row)) {
                 return row;
             }
             if (failure != null && (unsent.isEmpty() || !unsent.equals(tables.oldestId()))) {
                 failure = null;
             }
-        } while (!isClosedWithin(HEARTBEAT));
-        return null;
+            if (closing) {
+                LockSupport.parkNanos(pollInterval.toNanos());
+            }
+        }
     }
 
     @SuppressWarnings("try") // The resource "ownership" exists only to call release().
