@@ -143,9 +143,8 @@ final class PendingBatch {
         if (committing != null) {
             return "a producer waited for the transaction coordinator";
         }
-        return hasMetadata
-                ? "a producer was sending the records to the topics " + topics()
-                : "a producer waited for metadata or memory. One of the topics " + topics() + " may not exist";
+        return "a producer was sending the records to the topics " + topics()
+                + (hasMetadata ? "" : ", or waited for their metadata. Check that these topics exist");
     }
 
     /** {@return whether no producer has tried to send this batch yet} */

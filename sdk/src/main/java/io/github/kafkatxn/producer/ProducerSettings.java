@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  *       Longer calls, such as a commit, are repeated after this time.
  * </ul>
  *
- * <p>In a pool, {@code transaction.timeout.ms} is 10 s. Unless you set {@code max.block.ms}, it is 2 s, and the call
- * timeout is at most 5 s.
+ * <p>In a pool, {@code transaction.timeout.ms} is 10 s. {@code max.block.ms} is 2 s and the call timeout is at most 5
+ * s, unless you set {@code max.block.ms}.
  */
 public final class ProducerSettings {
 

@@ -110,8 +110,8 @@ public final class TransactionPool<K, V> implements AutoCloseable {
      *
      * <p>The transaction timeout is 10 s, unless you set {@code transaction.timeout.ms}. If your
      * {@code delivery.timeout.ms}, {@code request.timeout.ms} or {@code linger.ms} needs more time, it is longer. For a
-     * delivery timeout above 40 s, or a request timeout of 30 s or more, set {@code transaction.timeout.ms} and
-     * {@code delivery.timeout.ms} yourself.
+     * delivery timeout above 40 s, or if {@code request.timeout.ms} plus {@code linger.ms} is above 30 s, set
+     * {@code transaction.timeout.ms} and {@code delivery.timeout.ms} yourself.
      *
      * @param settings for all producers. The pool adds a suffix to the transactional id, so its ACL must have the
      *     pattern type {@code PREFIXED}. {@code partitioner.class} is not supported. Interceptors receive serialized

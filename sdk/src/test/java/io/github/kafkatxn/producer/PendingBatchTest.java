@@ -28,7 +28,7 @@ class PendingBatchTest {
 
             assertThat(batch.await(() -> ""))
                     .asString()
-                    .contains(known ? "was sending the records" : "[out] may not exist");
+                    .contains(known ? "topics [out]. " : "Check that these topics exist");
         }
     }
 

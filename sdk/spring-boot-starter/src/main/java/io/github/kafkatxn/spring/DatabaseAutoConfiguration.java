@@ -51,8 +51,9 @@ public final class DatabaseAutoConfiguration {
     DatabaseAutoConfiguration() {}
 
     @Bean
-    TransactionManagers kafkaTxnTransactionManagers(ConfigurableListableBeanFactory beans) {
-        return new TransactionManagers(beans);
+    TransactionManagers kafkaTxnTransactionManagers(
+            ConfigurableListableBeanFactory beans, TransactionManagers.JpaTracker tracker) {
+        return new TransactionManagers(beans, tracker);
     }
 
     @Bean

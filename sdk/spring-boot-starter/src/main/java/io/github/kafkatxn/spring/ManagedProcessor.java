@@ -33,6 +33,9 @@ public final class ManagedProcessor {
     private volatile @Nullable Processor processor;
     private boolean contextRunning;
 
+    /** The processor was started, and is not paused. */
+    private boolean shouldRun;
+
     ManagedProcessor(
             String name, ProcessorDefinition definition, ProcessorProperties properties, ProcessorFactory factory) {
         this.name = name;
@@ -83,6 +86,7 @@ public final class ManagedProcessor {
         requireStarted();
         LOG.info("{}: pausing the processor", name);
         tracker.setPaused(true);
+        shouldRun = false;
         if (processor instanceof ExactlyOnceProcessor member) {
             member.pause();
         } else {
@@ -103,6 +107,7 @@ public final class ManagedProcessor {
         LOG.info("{}: resuming the processor", name);
         if (processor instanceof ExactlyOnceProcessor member) {
             member.resume();
+            shouldRun = true;
             tracker.setPaused(false);
         } else {
             restart();
@@ -124,6 +129,7 @@ public final class ManagedProcessor {
         try {
             CompletableFuture.runAsync(this::replaceProcessor, this::startThread)
                     .join();
+            shouldRun = true;
         } catch (CompletionException e) {
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         }
@@ -167,7 +173,7 @@ public final class ManagedProcessor {
     synchronized void contextStarted() {
         contextRunning = true;
         // Spring stops a cached test context and starts it again, but does not repeat its ApplicationRunners.
-        if (properties.autoStartup() || processor != null) {
+        if (properties.autoStartup() || shouldRun) {
             restart();
         }
     }

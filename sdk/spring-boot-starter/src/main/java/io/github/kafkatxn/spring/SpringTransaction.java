@@ -12,6 +12,7 @@ import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -34,7 +35,9 @@ final class SpringTransaction implements JdbcTransaction {
     SpringTransaction(PlatformTransactionManager manager, DataSource dataSource) {
         this.manager = manager;
         this.resourceKey = TransactionManagers.resourceKey(dataSource);
-        this.status = manager.getTransaction(TransactionDefinition.withDefaults());
+        // A bean may create the tables during its own transaction. In H2 and MySQL, CREATE TABLE would commit that one.
+        this.status = manager.getTransaction(
+                new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW));
         if (!(TransactionSynchronizationManager.getResource(resourceKey) instanceof ConnectionHolder holder)) {
             manager.rollback(status);
             throw new ConfigException(

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -40,9 +41,11 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
     private record Managed(DataSource dataSource, PlatformTransactionManager manager) {}
 
     private final ConfigurableListableBeanFactory beans;
+    private final JpaTracker tracker;
     private volatile List<Managed> all;
 
-    TransactionManagers(ConfigurableListableBeanFactory beans) {
+    TransactionManagers(ConfigurableListableBeanFactory beans, JpaTracker tracker) {
+        this.tracker = tracker;
         this.beans = beans;
         this.all = search();
     }
@@ -88,12 +91,17 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
         }
     }
 
-    /** Tracks a manager of JPA from its creation, so that a bean can use the outbox before the second search. */
+    /**
+     * Finds the managers of JPA when Spring creates them, because a bean may use the outbox before the second search. A
+     * manager of JDBC would take the connection of an open JPA transaction, and commit it.
+     */
     static final class JpaTracker implements BeanPostProcessor {
+        private final List<Managed> created = new CopyOnWriteArrayList<>();
+
         @Override
         public Object postProcessAfterInitialization(Object bean, String name) {
-            if (HAS_JPA && bean instanceof JpaTransactionManager jpa && jpa.getDataSource() != null) {
-                OpenTransaction.track((AbstractPlatformTransactionManager) bean, jpa.getDataSource());
+            if (HAS_JPA && bean instanceof JpaTransactionManager jpa) {
+                add(created, jpa.getDataSource(), jpa);
             }
             return bean;
         }
@@ -106,6 +114,7 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
     @Override
     public void afterSingletonsInstantiated() {
         all = search();
+        tracker.created.clear();
         for (Managed each : all) {
             if (each.dataSource instanceof AbstractRoutingDataSource) {
                 LOG.warn(
@@ -149,7 +158,7 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
 
     @Override
     public Optional<JdbcTransaction.Factory> find(DataSource dataSource) {
-        return all.stream()
+        return Stream.concat(tracker.created.stream(), all.stream())
                 .filter(each -> resourceKey(each.dataSource).equals(resourceKey(dataSource)))
                 .findFirst()
                 .map(found -> () -> new SpringTransaction(found.manager, dataSource));

@@ -205,8 +205,16 @@ class JpaTest {
                 });
     }
 
+    /** The first send creates the tables of the outbox. That must not commit the open transaction. */
     static class FirstReceipt {
         FirstReceipt(EntityManagerFactory factory, PlatformTransactionManager manager) {
+            EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
+            new TransactionTemplate(manager).executeWithoutResult(status -> {
+                entities.persist(new Receipt());
+                entities.flush();
+                status.setRollbackOnly();
+            });
+            assertThat(entities.find(Receipt.class, 1)).isNull();
             storeReceipt(factory, manager);
         }
     }

@@ -55,6 +55,10 @@ abstract class LifecycleContract {
                     context.start();
 
                     assertThat(payments(context).state()).isIn(State.STARTING, State.RUNNING);
+                    payments(context).pause();
+                    context.stop();
+                    context.start();
+                    assertThat(payments(context).state()).isEqualTo(State.STOPPED);
                 });
     }
 
