@@ -24,7 +24,9 @@ final class ReadmeCode {
                 .deadLetterTopic("orders-dead")
                 .build()) {
             StopReason reason = processor.run(); // until SIGTERM
-            System.exit(reason.isRequested() ? 0 : 1);
+            if (!reason.isRequested()) {
+                System.exit(1);
+            }
         }
     }
 

@@ -76,7 +76,7 @@ final class TransactionMeters {
                 meters.counter("kafka.txn.share.acknowledgements", "records", "Records acknowledged in transactions");
         inDoubt = meters.counter("kafka.txn.in.doubt", "transactions", "Commits that no broker answered in time");
         failedBatches = meters.counter(
-                "kafka.txn.failed.batches", "batches", "Calls of a pool that have not committed their batch");
+                "kafka.txn.failed.batches", "batches", "Calls of a pool that returned NotCommitted or InDoubt");
         settled = counters(
                 Settlement.class,
                 "settlement",

@@ -87,7 +87,7 @@ import org.apache.kafka.common.TopicPartition;
  * <tr><td>{@code kafka.txn.share.acknowledgements}</td><td>counter</td><td></td>
  * <td>records of share groups that were acknowledged in a transaction, even an aborted one (KIP-1289)</td></tr>
  * <tr><td>{@code kafka.txn.failed.batches}</td><td>counter</td><td></td>
- * <td>calls of {@code TransactionPool.run} whose result is not committed or in doubt</td></tr>
+ * <td>calls of {@code TransactionPool.run} that returned {@code NotCommitted} or {@code InDoubt}</td></tr>
  * <tr><td>{@code kafka.txn.in.doubt}</td><td>counter</td><td></td>
  * <td>transactions whose first commit was not answered in time</td></tr>
  * <tr><td>{@code kafka.txn.in.doubt.settled}</td><td>counter</td><td>{@code settlement}</td>

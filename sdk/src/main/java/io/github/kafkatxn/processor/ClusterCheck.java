@@ -165,14 +165,14 @@ final class ClusterCheck {
                     "share.auto.offset.reset",
                     "latest",
                     "skips old records, and can skip records that arrive while no instance runs,",
-                    "earliest (the guide share-groups.md says how to read records that were skipped)");
+                    "earliest");
         }
     }
 
     private void warnIf(ConfigEntry entry, String name, String value, String consequence, String remedy) {
         if (entry.name().equals(name) && value.equals(entry.value())) {
             LOG.warn(
-                    "{}: the share group {} because of {}={}. Change it with kafka-configs.sh"
+                    "{}: the share group {} because of {}={} (see the guide share-groups.md). Change it with kafka-configs.sh"
                             + " --bootstrap-server HOST:PORT --alter --group {} --add-config {}={}",
                     settings.name,
                     consequence,

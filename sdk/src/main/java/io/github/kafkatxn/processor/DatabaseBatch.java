@@ -167,8 +167,9 @@ final class DatabaseBatch<K, V> {
     }
 
     /**
-     * If the rollback has failed too, a broken connection has probably caused the first exception. But a pool also
-     * closes a connection after some errors that a record causes. So a repeated rejection of the record counts.
+     * If the rollback has failed too, a broken connection has probably caused the first exception. But a connection
+     * pool also closes a connection after some errors that a record causes. So a repeated rejection of the record
+     * counts.
      */
     private Exception withRollbackFailure(Exception thrown) {
         Optional<Throwable> rollback = Stream.of(thrown.getSuppressed())

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 public abstract sealed class Processor implements AutoCloseable permits ExactlyOnceProcessor, ShareProcessor {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
     private static final String RESTART_ADVICE =
-            " (Correct this before a restart. Each start adds a delivery to the records that it acquires, and at maxDeliveries they become dead letters.)";
+            " (Correct the cause before you restart the processor. Each restart increases the delivery count of the acquired records. At maxDeliveries, they become dead letters.)";
 
     final Settings settings;
     final StopSignal stop;
@@ -115,7 +115,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
      * or when the calling thread is interrupted; the interrupt flag is then set on return.
      *
      * <p>After a request to stop, this method returns within the {@linkplain ProcessorBuilder#shutdownTimeout shutdown
-     * timeout}, even if a transform does not end.
+     * timeout}, even if a transform does not end. After a signal, the JVM can end before the code after this call has
+     * finished.
      *
      * @return why it has stopped
      * @throws IllegalStateException if it was started before

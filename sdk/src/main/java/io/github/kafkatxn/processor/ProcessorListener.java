@@ -85,7 +85,8 @@ public interface ProcessorListener {
      * @param lane number of the lane
      * @param partition the partition of the input record
      * @param offset its offset
-     * @param cause the last exception of the transform or a serde, or of the broker that rejected an output
+     * @param cause the exception of the last attempt. If this processor has made no attempt, for example at
+     *     {@code maxDeliveries}, an exception that names the reason
      */
     default void onDeadLetter(int lane, TopicPartition partition, long offset, Throwable cause) {}
 

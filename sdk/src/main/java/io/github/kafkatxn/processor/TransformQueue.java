@@ -401,7 +401,10 @@ final class TransformQueue {
         }
     }
 
-    /** A record does this only once, because the batch itself may cause the outage, for example at a rate limit. */
+    /**
+     * Lets a record join a batch again after an outage, but only once. The batch itself may cause the outage, for
+     * example by exceeding a rate limit.
+     */
     private static void rejoinBatch(BufferedRecord record) {
         if (record.alone && !record.rejoined) {
             record.alone = false;

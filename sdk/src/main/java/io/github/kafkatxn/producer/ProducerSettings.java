@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  *       Longer calls, such as a commit, are repeated after this time.
  * </ul>
  *
- * <p>In a pool, {@code transaction.timeout.ms} is 10 s. {@code max.block.ms} is 2 s and the call timeout is at most 5
- * s, unless you set {@code max.block.ms}.
+ * <p>In a pool, {@code transaction.timeout.ms} defaults to 10 s; see {@link TransactionPool#start}. If you do not set
+ * {@code max.block.ms}, a pool uses 2 s for it, and a call timeout of at most 5 s.
  */
 public final class ProducerSettings {
 
@@ -206,7 +206,8 @@ public final class ProducerSettings {
 
         /**
          * How long init, sendOffsetsToTransaction, commit and abort may take, repetitions included; at least
-         * {@code max.block.ms}. Default 30 s, or {@code max.block.ms} if that is longer.
+         * {@code max.block.ms}. Default 30 s, or {@code max.block.ms} if that is longer. In a pool without
+         * {@code max.block.ms}, at most 5 s.
          *
          * @param timeout at least 1 ms
          * @return this

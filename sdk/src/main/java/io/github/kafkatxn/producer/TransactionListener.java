@@ -10,7 +10,7 @@ import java.util.Optional;
  * <p>The thread that owns the transaction or closes the producer calls these methods, so an implementation must not
  * block. If several producers share a listener, as in a processor or a pool, it must be thread-safe. If it throws, the
  * producer logs the exception and continues. A producer has one open transaction at a time, so the transactional id
- * names the transaction.
+ * names the transaction. {@link #onBatchFailed} is the exception to these rules.
  */
 public interface TransactionListener {
 
@@ -52,7 +52,7 @@ public interface TransactionListener {
      *
      * @param transactionalId the producer's id
      * @param outcome how it ended
-     * @param stats the number of its records and offsets, and its duration
+     * @param stats the number of its records and input partitions, and its duration
      * @param error why it was not committed
      */
     default void onEnd(String transactionalId, Outcome outcome, TransactionStats stats, Optional<TxnError> error) {}
@@ -67,7 +67,7 @@ public interface TransactionListener {
     default void onInDoubt(String transactionalId, TxnError error) {}
 
     /**
-     * {@link TransactionPool#run} returns a batch that is not committed, or in doubt. The thread that called
+     * {@link TransactionPool#run} is about to return {@code NotCommitted} or {@code InDoubt}. The thread that called
      * {@code run} calls this method, even if no producer could begin a transaction.
      *
      * @param transactionalId the id in the settings of the pool, without the suffix of a producer

@@ -36,7 +36,9 @@ public final class Bank {
                     .build()
                     .run();
         }
-        System.exit(reason.isRequested() ? 0 : 1);
+        if (!reason.isRequested()) {
+            System.exit(1);
+        }
     }
 
     static HikariDataSource connect(String url) {

@@ -36,11 +36,12 @@ class InstanceProcessTest {
 
     @Test
     void anUnexpectedEndMakesTheJobFail() {
-        try (InstanceProcess instance = shell("echo stopped FENCED: by another; exit 3")) {
+        try (InstanceProcess instance = shell("echo stopped DUPLICATE_INSTANCE_NAME: by another; exit 3")) {
             instance.start();
             assertThatExceptionOfType(JobFailure.class)
                     .isThrownBy(() -> signal.await("nothing", LIMIT, () -> false))
-                    .withMessageContaining("instance 1 ended with status 3, stopped FENCED: by another")
+                    .withMessageContaining(
+                            "instance 1 ended with status 3, stopped DUPLICATE_INSTANCE_NAME: by another")
                     .withMessageContaining("instance.log");
         }
     }

@@ -38,7 +38,6 @@ class MetricsTest extends ProcessorContract {
             try (ExactlyOnceProcessor processor = start(settings(topics, Protocol.CONSUMER)
                     .listener(metrics)
                     .listener(events)
-                    .transactionListener(events)
                     .maxAttempts(2)
                     .producerProperty("transaction.timeout.ms", 3_000)
                     .on(topics.input(), (record, outputs) -> {

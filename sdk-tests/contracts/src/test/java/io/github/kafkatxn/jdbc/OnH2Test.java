@@ -190,6 +190,31 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
+    void aRelayThatClosesDoesNotTakeOverFromASlowOne(ReferenceCluster kafka) throws Exception {
+        Outbox active = shop.outbox(shop.database);
+        shop.send(active, List.of("a"));
+        shop.awaitEmpty("outbox");
+        AtomicInteger polls = new AtomicInteger();
+        Database observed = shop.database(
+                ObservedDataSource.of(shop.pool, step -> polls.addAndGet(step.equals("after commit") ? 1 : 0)));
+        List<String> owner = shop.query("SELECT owner_id FROM #relay");
+
+        Outbox standby = Outbox.builder(observed, kafka.bootstrapServers(), shop.name)
+                .takeoverAfter(Duration.ofHours(1))
+                .start();
+        Shop.await(() -> polls.get() > 0);
+        FaultRule slow = kafka.faults().on(ApiKey.END_TXN).hold();
+        shop.send(standby, List.of("b"));
+        slow.awaitHit();
+        int before = polls.get();
+        Shop.await(() -> polls.get() > before + 1);
+        standby.close();
+
+        assertThat(shop.query("SELECT owner_id FROM #relay")).isEqualTo(owner);
+        slow.release();
+    }
+
+    @Test
     void theOutboxKeepsTheSerdesOfTwoTypesOnOneTopic() throws Exception {
         AtomicInteger created = new AtomicInteger();
         Topic<String, Integer> amounts = Topic.of(shop.payments.name(), Serdes::String, () -> {

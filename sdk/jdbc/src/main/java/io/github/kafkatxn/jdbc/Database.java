@@ -53,8 +53,9 @@ public final class Database {
     }
 
     /**
-     * Creates the tables that do not exist yet. Several instances may call this at the same time. The jar contains the
-     * statements as {@code .sql} files, for migration tools.
+     * Creates the tables that do not exist yet. Several instances may call this at the same time. It uses its own
+     * connection and transactions, also in a {@code @Transactional} method. The jar contains the statements as
+     * {@code .sql} files, for migration tools.
      *
      * @throws SQLException if the database is unavailable or not supported, or rejects a statement
      */

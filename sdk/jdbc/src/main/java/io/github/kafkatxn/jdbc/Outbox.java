@@ -104,8 +104,9 @@ public final class Outbox implements AutoCloseable {
         } catch (SQLException e) {
             throw SqlErrors.isMissingTable(e)
                     ? new SQLSyntaxErrorException(
-                            database.missingTableMessage("add a record to the outbox", e)
-                                    + ". If the tables exist in another schema than that of the connection, do not create them again: add their schema to the table prefix",
+                            database.missingTableMessage(
+                                    "add a record to the outbox. If its tables exist in another schema, add that schema to the table prefix, as in public.kafka_txn_. Otherwise the tables are missing",
+                                    e),
                             e.getSQLState(),
                             e.getErrorCode(),
                             e)
@@ -128,7 +129,8 @@ public final class Outbox implements AutoCloseable {
 
     /**
      * Stops the relay, and waits at most 10 seconds. An active relay first sends the waiting records, for up to 4
-     * seconds. Another relay takes over and does the same if the active one has made no progress for 2 seconds. Another
+     * seconds. If this relay is not active, records wait, and the active relay has made no progress since the start of
+     * this outbox, this relay takes over and sends them. It does so at the earliest 2 seconds after its start. Another
      * instance or the next start sends the remaining records.
      */
     @Override
@@ -184,8 +186,8 @@ public final class Outbox implements AutoCloseable {
         }
 
         /**
-         * This relay takes over if the active one makes no progress for this time, default 15 s. Too short a time
-         * causes delays, but no duplicates.
+         * This relay takes over if the active one makes no progress for this time, default 15 s. {@link Outbox#close()}
+         * can take over sooner. Too short a time causes delays, but no duplicates.
          *
          * @param time from 3 s to 1 hour
          * @return this

@@ -93,21 +93,23 @@ final class OutboxRelay {
     }
 
     /**
-     * {@return the shared row at the time of the takeover, or null if the outbox is closed} If rows wait at the close,
-     * this method waits until the active relay shows progress. Otherwise an application that never runs for
-     * {@code takeoverAfter} could not replace a crashed relay.
+     * {@return the shared row at the time of the takeover, or null if the outbox is closed} If rows wait during the
+     * close, this relay takes over after 2 s from a relay that it has never seen alive. Without this rule, a job
+     * shorter than {@code takeoverAfter} could never replace a crashed relay.
      */
     private @Nullable RelayRow awaitTakeover() throws SQLException {
         long heartbeat = -1;
         long changed = 0;
         // Another relay may fail at the same row, so the failure remains until that row is gone.
         Optional<Long> unsent = failure == null ? Optional.empty() : tables.oldestId();
-        for (boolean closing = false; true; closing = isClosedWithin(HEARTBEAT)) {
+        boolean seenAlive = false;
+        for (boolean closing = false; !(closing && seenAlive); closing = isClosedWithin(HEARTBEAT)) {
             RelayRow row = tables.relayRow();
             if (closing && (row.heartbeat() != heartbeat || tables.oldestId().isEmpty())) {
                 return null;
             }
             if (row.heartbeat() != heartbeat) {
+                seenAlive = heartbeat >= 0;
                 heartbeat = row.heartbeat();
                 changed = System.nanoTime();
             }
@@ -122,6 +124,7 @@ final class OutboxRelay {
                 LockSupport.parkNanos(pollInterval.toNanos());
             }
         }
+        return null;
     }
 
     @SuppressWarnings("try") // The resource "ownership" exists only to call release().

@@ -92,8 +92,9 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
     }
 
     /**
-     * Finds the managers of JPA when Spring creates them, because a bean may use the outbox before the second search. A
-     * manager of JDBC would take the connection of an open JPA transaction, and commit it.
+     * Registers each JpaTransactionManager when Spring creates it, because a bean may use the outbox before
+     * {@link #afterSingletonsInstantiated()}. Otherwise the library would use a JdbcTransactionManager, which would
+     * commit the open JPA transaction.
      */
     static final class JpaTracker implements BeanPostProcessor {
         private final List<Managed> created = new CopyOnWriteArrayList<>();

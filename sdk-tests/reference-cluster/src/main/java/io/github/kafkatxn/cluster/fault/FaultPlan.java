@@ -50,9 +50,9 @@ public interface FaultPlan {
     void clear();
 
     /**
-     * Fails if a fault never happened or has no effect, because the test then does not test that fault. Ignores rules
-     * that only {@linkplain Fault#observe() observe}. Also fails if code that the test gave to a rule has thrown an
-     * exception. Reports both as an {@link AssertionError}.
+     * Fails if a fault never happened or its description is incomplete, because the test then does not test that fault.
+     * Ignores rules that only {@linkplain Fault#observe() observe}. Also fails if code that the test gave to a rule has
+     * thrown an exception. Reports both as an {@link AssertionError}.
      */
     void verifyUsed();
 }

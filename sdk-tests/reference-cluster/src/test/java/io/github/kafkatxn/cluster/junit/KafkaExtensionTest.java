@@ -99,7 +99,7 @@ class KafkaExtensionTest {
 
     @Test
     void faultWithoutAnEffectFailsATest() {
-        assertThat(failure("faultWithoutEffect")).hasMessageContaining("[on(END_TXN)] have no effect");
+        assertThat(failure("faultWithoutEffect")).hasMessageContaining("[on(END_TXN)] are incomplete");
     }
 
     @Test

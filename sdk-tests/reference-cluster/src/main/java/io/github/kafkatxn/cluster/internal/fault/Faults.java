@@ -122,7 +122,7 @@ public final class Faults implements FaultPlan, RequestInterceptor {
         if (!withoutEffect.isEmpty()) {
             throw new AssertionError(
                     "the faults " + withoutEffect.values()
-                            + " have no effect. End each chain of calls with a method that returns a FaultRule, such as dropAfterHandling()");
+                            + " are incomplete. End each chain of calls with a method that returns a FaultRule, such as dropAfterHandling()");
         }
         List<Rule> unused =
                 new ArrayList<>(rules.stream().filter(Rule::isUnused).toList());
