@@ -266,7 +266,9 @@ final class Settings {
         if (!properties.containsKey(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
                 && !properties.containsKey(ProducerConfig.BATCH_SIZE_CONFIG)) {
             // A producer keeps all buffers that it has used, one for each output partition.
-            properties.putIfAbsent(ProducerConfig.BUFFER_MEMORY_CONFIG, 8L << 20);
+            long shareOfHeap = Runtime.getRuntime().maxMemory() / 8 / (2L * builder.lanes);
+            properties.putIfAbsent(
+                    ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(2L << 20, Math.min(8L << 20, shareOfHeap)));
         }
         properties.putIfAbsent(ProducerConfig.SEND_BUFFER_CONFIG, -1);
         // Large batches reach the brokers while the transaction is still open.

@@ -98,6 +98,13 @@ class ProcessorBuilderTest {
                 .hasMessageContaining("must not contain a variable");
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 8", "1000, 2"})
+    void theProducersOfManyLanesHaveSmallerBuffers(int lanes, long mebibytes) {
+        assertThat(Settings.of(builder("localhost:9092").lanes(lanes)).producer.properties())
+                .containsEntry("buffer.memory", mebibytes << 20);
+    }
+
     /** The processor has a small default for buffer.memory, which must not be less than a given batch.size. */
     @Test
     void aLargeBatchSizeNeedsNoOtherSetting() {
