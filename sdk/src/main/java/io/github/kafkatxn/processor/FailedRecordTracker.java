@@ -132,14 +132,15 @@ final class FailedRecordTracker {
         if (record.deadLetter != null) {
             // The lane must not send it again, because the stop would wait for it.
             record.transformed = false;
-            lane.stop(StopReason.of(
-                    Kind.POISON_RECORD,
-                    "The dead letter of " + record + " cannot be written to " + settings.deadLetterTopic + ": "
-                            + StopReason.withoutPeriod(refusal)
-                            + (refusal instanceof RecordTooLargeException
-                                    ? ". Increase max.request.size of the producers and max.message.bytes of the topic"
-                                    : ". Change the configuration of the topic, or use another one"),
-                    record.deadLetter));
+            String message = "The dead letter of " + record + " cannot be written to " + settings.deadLetterTopic + ": "
+                    + StopReason.withoutPeriod(refusal);
+            String advice = refusal instanceof RecordTooLargeException
+                    ? ". Increase max.request.size of the producers and max.message.bytes of the topic"
+                    : ". Change the configuration of the topic, or use another one";
+            lane.stop(
+                    refusal instanceof MissingTopicException
+                            ? StopReason.of(Kind.CONFIGURATION, message, refusal)
+                            : StopReason.of(Kind.POISON_RECORD, message + advice, record.deadLetter));
             return;
         }
         if (record.queue.route.databaseTransform() != null) {

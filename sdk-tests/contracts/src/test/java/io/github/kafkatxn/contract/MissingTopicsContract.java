@@ -1,10 +1,12 @@
 package io.github.kafkatxn.contract;
 
+import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
+import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import java.time.Duration;
@@ -89,6 +91,26 @@ abstract class MissingTopicsContract extends ProcessorContract {
         assertThat(reason.kind()).isEqualTo(Kind.CONFIGURATION);
         assertThat(reason.message()).contains(topics.out(), "does not exist");
         assertThat(probe().committedOffset(topics.group(), topics.partition(0))).hasValue(20);
+    }
+
+    @Test
+    void theProcessorNamesADeadLetterTopicThatWasDeleted() {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+        Processor processor = start(withDefaults(topics).on(topics.input(), (record, outputs) -> {
+            throw new RejectedRecordException("invalid");
+        }));
+        eventually("the first dead letter")
+                .until(() -> !probe().committedValues(topics.deadLetters()).isEmpty());
+        probe().deleteTopic(topics.deadLetters());
+        feed(topics, 0, 1);
+
+        StopReason reason = awaitStop(processor);
+
+        assertThat(reason.kind()).isEqualTo(Kind.CONFIGURATION);
+        assertThat(reason.message())
+                .contains(topics.deadLetters(), "does not exist")
+                .doesNotContain("Change");
     }
 
     private Topics topicsWithout(Missing missing) {
