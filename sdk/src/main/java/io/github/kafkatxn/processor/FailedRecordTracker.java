@@ -132,15 +132,17 @@ final class FailedRecordTracker {
         if (record.deadLetter != null) {
             // The lane must not send it again, because the stop would wait for it.
             record.transformed = false;
-            String message = "The dead letter of " + record + " cannot be written to " + settings.deadLetterTopic + ": "
-                    + StopReason.withoutPeriod(refusal);
+            boolean deleted = refusal instanceof MissingTopicException;
             String advice = refusal instanceof RecordTooLargeException
                     ? ". Increase max.request.size of the producers and max.message.bytes of the topic"
                     : ". Change the configuration of the topic, or use another one";
-            lane.stop(
-                    refusal instanceof MissingTopicException
-                            ? StopReason.of(Kind.CONFIGURATION, message, refusal)
-                            : StopReason.of(Kind.POISON_RECORD, message + advice, record.deadLetter));
+            lane.stop(StopReason.of(
+                    deleted ? Kind.CONFIGURATION : Kind.POISON_RECORD,
+                    "The dead letter of " + record + " cannot be written to " + settings.deadLetterTopic + ": "
+                            + (deleted
+                                    ? "the topic does not exist. Create it again"
+                                    : StopReason.withoutPeriod(refusal) + advice),
+                    record.deadLetter));
             return;
         }
         if (record.queue.route.databaseTransform() != null) {
