@@ -172,7 +172,8 @@ final class ClusterCheck {
     private void warnIf(ConfigEntry entry, String name, String value, String consequence, String remedy) {
         if (entry.name().equals(name) && value.equals(entry.value())) {
             LOG.warn(
-                    "{}: the share group {} because of {}={} (see the guide share-groups.md). Change it with kafka-configs.sh"
+                    "{}: the share group {} because of {}={} (see the guide share-groups.md)."
+                            + " Change it with kafka-configs.sh"
                             + " --bootstrap-server HOST:PORT --alter --group {} --add-config {}={}",
                     settings.name,
                     consequence,

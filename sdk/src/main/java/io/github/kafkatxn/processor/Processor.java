@@ -28,8 +28,9 @@ import org.slf4j.LoggerFactory;
  */
 public abstract sealed class Processor implements AutoCloseable permits ExactlyOnceProcessor, ShareProcessor {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
-    private static final String RESTART_ADVICE =
-            " (Correct the cause before you restart the processor. Each restart increases the delivery count of the acquired records. At maxDeliveries, they become dead letters.)";
+    private static final String RESTART_ADVICE = " (Correct the cause before you restart the processor. Each restart "
+            + "increases the delivery count of the acquired records. At maxDeliveries, "
+            + "they become dead letters.)";
 
     final Settings settings;
     final StopSignal stop;

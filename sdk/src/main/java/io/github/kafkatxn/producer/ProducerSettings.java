@@ -296,7 +296,8 @@ public final class ProducerSettings {
             if (id == null || id.isBlank()) {
                 throw new IllegalArgumentException(
                         "transactional.id is missing: call transactionalId(...). For a TransactionalProducer, it must be"
-                                + " unique among running producers and stay the same after a restart. A pool uses it as a prefix");
+                                + " unique among running producers and stay the same after a restart. A "
+                                + "pool uses it as a prefix");
             }
             return new ProducerSettings(this, id);
         }

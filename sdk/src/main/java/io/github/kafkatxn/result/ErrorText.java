@@ -79,7 +79,8 @@ final class ErrorText {
             text.append(
                     operation == Operation.SEND_OFFSETS
                             ? ""
-                            : " or, with a share consumer, call takeBack if you have taken the acknowledgements and process the same records again");
+                            : " or, with a share consumer, call takeBack if you have taken the "
+                                    + "acknowledgements and process the same records again");
         }
         text.append(", and continue with this producer.");
     }

@@ -105,7 +105,9 @@ public final class Outbox implements AutoCloseable {
             throw SqlErrors.isMissingTable(e)
                     ? new SQLSyntaxErrorException(
                             database.missingTableMessage(
-                                    "add a record to the outbox. If its tables exist in another schema, add that schema to the table prefix, as in public.kafka_txn_. Otherwise the tables are missing",
+                                    "add a record to the outbox. If its tables exist in another schema, add "
+                                            + "that schema to the table prefix, as in public.kafka_txn_. Otherwise the "
+                                            + "tables are missing",
                                     e),
                             e.getSQLState(),
                             e.getErrorCode(),

@@ -120,9 +120,9 @@ public final class Faults implements FaultPlan, RequestInterceptor {
             throw failures.get(0);
         }
         if (!withoutEffect.isEmpty()) {
-            throw new AssertionError(
-                    "the faults " + withoutEffect.values()
-                            + " are incomplete. End each chain of calls with a method that returns a FaultRule, such as dropAfterHandling()");
+            throw new AssertionError("the faults " + withoutEffect.values()
+                    + " are incomplete. End each chain of calls with a method that returns a "
+                    + "FaultRule, such as dropAfterHandling()");
         }
         List<Rule> unused =
                 new ArrayList<>(rules.stream().filter(Rule::isUnused).toList());
