@@ -499,6 +499,9 @@
     <profile>
       <!-- mvn -Prelease -DskipTests deploy: with jars of the sources and the Javadoc -->
       <id>release</id>
+      <properties>
+        <maven.deploy.skip>false</maven.deploy.skip>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -524,7 +527,10 @@
                   <goal>jar</goal>
                 </goals>
                 <configuration>
-                  <skip>false</skip>
+                  <!-- A module that is not published needs no Javadoc. -->
+                  <skip>${maven.deploy.skip}</skip>
+                  <!-- The Javadoc of the test clusters omits some tags. -->
+                  <failOnWarnings>false</failOnWarnings>
                 </configuration>
               </execution>
             </executions>

@@ -43,7 +43,7 @@
       <artifactId>kafka-txn-apache-kafka-jars</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
-      <scope>provided</scope>
+      <scope>runtime</scope>
       <optional>true</optional>
       <exclusions>
         <exclusion>
