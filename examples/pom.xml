@@ -13,6 +13,7 @@
   <description>Small applications worth copying</description>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <!-- One JVM for each test class that runs jobs. Each job starts several processes of its own. -->
     <surefire.forks>3</surefire.forks>
   </properties>

@@ -14,6 +14,7 @@
   <description>A payment service to copy</description>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <surefire.forks>1</surefire.forks>
     <!-- Repeats the version that Spring Boot manages, because the root pom would override it. -->
     <micrometer.version>1.18.0</micrometer.version>

@@ -35,7 +35,7 @@ class SdkArchitectureTest {
             .layer("producer")
             .definedBy(ROOT + "producer..")
             .layer("processor")
-            .definedBy(ROOT + "processor..", ROOT + "internal.preflight..")
+            .definedBy(ROOT + "processor..", ROOT + "internal.preflight..", ROOT + "internal.serde..")
             .layer("metrics")
             .definedBy(ROOT + "metrics..")
             .whereLayer("client")

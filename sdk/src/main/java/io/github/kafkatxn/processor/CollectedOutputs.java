@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.RecordData;
 import io.github.kafkatxn.internal.client.RecordSize;
+import io.github.kafkatxn.internal.serde.TopicSerdes;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.clients.producer.ProducerRecord;

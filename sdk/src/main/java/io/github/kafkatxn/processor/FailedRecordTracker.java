@@ -1,10 +1,10 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
+import io.github.kafkatxn.internal.serde.TopicSerdes.SerdeException;
 import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
 import io.github.kafkatxn.processor.OutputTopics.NoAnswerException;
 import io.github.kafkatxn.processor.StopReason.Kind;
-import io.github.kafkatxn.processor.TopicSerdes.SerdeException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -121,6 +121,7 @@ public final class Database {
         return "Could not " + action + ". Create the tables " + tablePrefix + "* with Database.createTables()"
                 + " (Spring Boot: kafka-txn.jdbc.create-tables=true),"
                 + " and allow SELECT, INSERT, UPDATE and DELETE on them."
+                + " If they exist in another schema, add it to the table prefix, as in public.kafka_txn_."
                 + " kafka-txn.jdbc.table-prefix applies to a JdbcTransform only if you pass it the Database bean."
                 + " The database says: "
                 + cause.getMessage();

@@ -104,11 +104,7 @@ public final class Outbox implements AutoCloseable {
         } catch (SQLException e) {
             throw SqlErrors.isMissingTable(e)
                     ? new SQLSyntaxErrorException(
-                            database.missingTableMessage(
-                                    "add a record to the outbox. If its tables exist in another schema, add "
-                                            + "that schema to the table prefix, as in public.kafka_txn_. Otherwise the "
-                                            + "tables are missing",
-                                    e),
+                            database.missingTableMessage("add a record to the outbox", e),
                             e.getSQLState(),
                             e.getErrorCode(),
                             e)

@@ -92,39 +92,49 @@ final class OutboxRelay {
         }
     }
 
-    /**
-     * {@return the shared row at the time of the takeover, or null if the outbox is closed} If rows wait during the
-     * close, this relay takes over after 2 s from a relay that it has never seen alive. Without this rule, a job
-     * shorter than {@code takeoverAfter} could never replace a crashed relay.
-     */
+    /** {@return the shared row at the time of the takeover, or null if the outbox is closed} */
     private @Nullable RelayRow awaitTakeover() throws SQLException {
         long heartbeat = -1;
         long changed = 0;
         // Another relay may fail at the same row, so the failure remains until that row is gone.
         Optional<Long> unsent = failure == null ? Optional.empty() : tables.oldestId();
         boolean seenAlive = false;
-        for (boolean closing = false; !(closing && seenAlive); closing = isClosedWithin(HEARTBEAT)) {
+        do {
             RelayRow row = tables.relayRow();
-            if (closing && (row.heartbeat() != heartbeat || tables.oldestId().isEmpty())) {
-                return null;
-            }
             if (row.heartbeat() != heartbeat) {
                 seenAlive = heartbeat >= 0;
                 heartbeat = row.heartbeat();
                 changed = System.nanoTime();
             }
-            Duration limit = closing ? TAKEOVER_AT_CLOSE : takeoverAfter;
-            if ((row.free() || System.nanoTime() - changed > limit.toNanos()) && tables.takeOver(row)) {
+            if (takeOver(row, changed, takeoverAfter)) {
                 return row;
             }
             if (failure != null && (unsent.isEmpty() || !unsent.equals(tables.oldestId()))) {
                 failure = null;
             }
-            if (closing) {
-                LockSupport.parkNanos(pollInterval.toNanos());
+        } while (!isClosedWithin(HEARTBEAT));
+        return seenAlive ? null : takeOverAtClose(heartbeat, changed);
+    }
+
+    /**
+     * Takes over sooner if rows wait and the active relay has made no progress since this one started. Otherwise a job
+     * shorter than {@code takeoverAfter} could never replace a crashed relay.
+     */
+    private @Nullable RelayRow takeOverAtClose(long heartbeat, long changed) throws SQLException {
+        RelayRow row = tables.relayRow();
+        while (row.heartbeat() == heartbeat && tables.oldestId().isPresent()) {
+            if (takeOver(row, changed, TAKEOVER_AT_CLOSE)) {
+                return row;
             }
+            LockSupport.parkNanos(pollInterval.toNanos());
+            row = tables.relayRow();
         }
         return null;
+    }
+
+    /** Becomes the active relay if there is none, or if the row has not changed for longer than the limit. */
+    private boolean takeOver(RelayRow row, long changed, Duration limit) throws SQLException {
+        return (row.free() || System.nanoTime() - changed > limit.toNanos()) && tables.takeOver(row);
     }
 
     @SuppressWarnings("try") // The resource "ownership" exists only to call release().

@@ -1,12 +1,14 @@
-package io.github.kafkatxn.processor;
+package io.github.kafkatxn.internal.serde;
 
 import io.github.kafkatxn.internal.client.RecordData;
+import io.github.kafkatxn.processor.Topic;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.Serde;
@@ -14,8 +16,8 @@ import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** The serdes of one worker, created when they are first needed. Only the worker's thread may use them. */
-final class TopicSerdes implements AutoCloseable {
+/** The serdes of topics, created when they are first needed. Not thread-safe. */
+public final class TopicSerdes implements AutoCloseable {
     /** An application may create a new {@link Topic} for each record, so the oldest serdes are closed at a limit. */
     private static final int MAX_TOPICS = 1_000;
 
@@ -28,13 +30,13 @@ final class TopicSerdes implements AutoCloseable {
     private final Map<Topic<?, ?>, OfTopic<?, ?>> all = new LinkedHashMap<>();
 
     /** The serdes receive the properties of both maps; {@code preferred} overrides {@code others}. */
-    TopicSerdes(Map<String, Object> preferred, Map<String, Object> others) {
+    public TopicSerdes(Map<String, Object> preferred, Map<String, Object> others) {
         this.properties = new HashMap<>(others);
         this.properties.putAll(preferred);
     }
 
     /** The serdes of a topic cannot be used, whatever the record contains. */
-    static final class SerdeException extends RuntimeException {
+    public static final class SerdeException extends KafkaException {
         private static final long serialVersionUID = 1L;
 
         SerdeException(Topic<?, ?> topic, Throwable cause) {
@@ -46,7 +48,7 @@ final class TopicSerdes implements AutoCloseable {
      * The serdes of one topic. Asks each serde only once for its serializer or deserializer, because it may create a
      * new one at each call. It may also support only one of them.
      */
-    static final class OfTopic<K, V> {
+    public static final class OfTopic<K, V> {
         private final Serde<K> key;
         private final Serde<V> value;
         private @Nullable Serializer<K> keySerializer;
@@ -59,12 +61,12 @@ final class TopicSerdes implements AutoCloseable {
             this.value = value;
         }
 
-        Serializer<K> keySerializer() {
+        public Serializer<K> keySerializer() {
             keySerializer = keySerializer != null ? keySerializer : key.serializer();
             return keySerializer;
         }
 
-        Serializer<V> valueSerializer() {
+        public Serializer<V> valueSerializer() {
             valueSerializer = valueSerializer != null ? valueSerializer : value.serializer();
             return valueSerializer;
         }
@@ -85,7 +87,7 @@ final class TopicSerdes implements AutoCloseable {
          */
         // Key and value may be null, which the signature of ConsumerRecord does not say.
         @SuppressWarnings("NullAway")
-        ConsumerRecord<K, V> read(ConsumerRecord<byte[], byte[]> record) {
+        public ConsumerRecord<K, V> read(ConsumerRecord<byte[], byte[]> record) {
             Headers headers = RecordData.copy(record.headers());
             byte[] keyBytes = RecordData.copy(record.key());
             byte[] valueBytes = RecordData.copy(record.value());
@@ -112,7 +114,7 @@ final class TopicSerdes implements AutoCloseable {
 
     // The map has the serdes of a topic under that topic.
     @SuppressWarnings("unchecked")
-    <K, V> OfTopic<K, V> of(Topic<K, V> topic) {
+    public <K, V> OfTopic<K, V> of(Topic<K, V> topic) {
         OfTopic<?, ?> known = all.get(topic);
         if (known == null) {
             List<Topic<?, ?>> sameName = all.keySet().stream()
