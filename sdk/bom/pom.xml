@@ -9,6 +9,12 @@
 
   <name>kafka-txn BOM</name>
   <description>The versions of all modules of kafka-txn, to import in dependencyManagement</description>
+  <licenses>
+    <license>
+      <name>Apache-2.0</name>
+      <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
+    </license>
+  </licenses>
 
   <dependencyManagement>
     <dependencies>
@@ -48,6 +54,16 @@
   <build>
     <pluginManagement>
       <plugins>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-install-plugin</artifactId>
+          <version>3.2.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-deploy-plugin</artifactId>
+          <version>3.2.0</version>
+        </plugin>
         <plugin>
           <!-- So that "mvn spotless:apply" works for all modules together. -->
           <groupId>com.diffplug.spotless</groupId>
