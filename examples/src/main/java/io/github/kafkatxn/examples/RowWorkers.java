@@ -12,8 +12,8 @@ import org.apache.kafka.common.serialization.Serdes;
  * <p>The processor is exactly-once if the brokers can include acknowledgements in a transaction (KIP-1289), otherwise
  * at-least-once.
  *
- * <p>Before the first start, set {@code share.auto.offset.reset=earliest} and
- * {@code share.isolation.level=read_committed} for the group.
+ * <p>Before the first start, set {@code share.auto.offset.reset=earliest}, {@code share.isolation.level=read_committed}
+ * and {@code share.delivery.count.limit=10} for the group.
  */
 public final class RowWorkers {
     private RowWorkers() {}

@@ -2,7 +2,7 @@ package io.github.kafkatxn.examples;
 
 import static io.github.kafkatxn.examples.ReadmeCode.ORDERS;
 import static io.github.kafkatxn.examples.ReadmeCode.PAYMENTS;
-import static io.github.kafkatxn.examples.ReadmeCode.pay;
+import static io.github.kafkatxn.examples.ReadmeCode.toPayment;
 
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import java.time.Duration;
@@ -26,7 +26,7 @@ final class MigrationCode {
 
     static void processor() {
         try (var processor = ExactlyOnceProcessor.builder("localhost:9092", "payments")
-                .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), pay(order.value())))
+                .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
                 .deadLetterTopic("orders-dead")
                 .build()) {
             processor.run();
@@ -39,8 +39,8 @@ final class MigrationCode {
             var orders = consumer.poll(Duration.ofMillis(100));
             producer.beginTransaction();
             try {
-                orders.forEach(
-                        order -> producer.send(new ProducerRecord<>("payments", order.key(), pay(order.value()))));
+                orders.forEach(order ->
+                        producer.send(new ProducerRecord<>("payments", order.key(), toPayment(order.value()))));
                 producer.sendOffsetsToTransaction(orders.nextOffsets(), consumer.groupMetadata());
                 producer.commitTransaction();
             } catch (KafkaException e) {
@@ -51,12 +51,14 @@ final class MigrationCode {
 
     @KafkaListener(topics = "orders", groupId = "payments")
     void onOrder(ConsumerRecord<String, String> order) {
-        template.send("payments", order.key(), pay(order.value()));
+        template.send("payments", order.key(), toPayment(order.value()));
     }
 
     static StreamsBuilder kafkaStreams() {
         var streams = new StreamsBuilder();
-        streams.<String, String>stream("orders").mapValues(order -> pay(order)).to("payments");
+        streams.<String, String>stream("orders")
+                .mapValues(order -> toPayment(order))
+                .to("payments");
         return streams;
     }
 }

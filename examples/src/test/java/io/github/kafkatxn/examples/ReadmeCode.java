@@ -20,7 +20,7 @@ final class ReadmeCode {
 
     public static void main(String[] args) {
         try (var processor = ExactlyOnceProcessor.builder("localhost:9092", "payments")
-                .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), pay(order.value())))
+                .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
                 .deadLetterTopic("orders-dead")
                 .build()) {
             StopReason reason = processor.run(); // until SIGTERM
@@ -74,7 +74,7 @@ final class ReadmeCode {
         return job;
     }
 
-    static String pay(String order) {
+    static String toPayment(String order) {
         return order;
     }
 

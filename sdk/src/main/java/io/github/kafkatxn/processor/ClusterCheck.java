@@ -150,10 +150,17 @@ final class ClusterCheck {
         for (ConfigEntry entry : config == null ? List.<ConfigEntry>of() : config.entries()) {
             String value = String.valueOf(entry.value());
             if (entry.name().equals(DELIVERY_LIMIT) && Integer.parseInt(value) < settings.maxDeliveries) {
-                throw new ConfigException("maxDeliveries=" + settings.maxDeliveries + " must be at most "
-                        + DELIVERY_LIMIT + "=" + value + " of the group " + settings.groupId
-                        + ": the broker drops a record after its last delivery");
+                throw new ConfigException(
+                        "maxDeliveries=" + settings.maxDeliveries + " is above " + DELIVERY_LIMIT + "="
+                                + value + " of the group " + settings.groupId
+                                + ". Keep maxDeliveries below that limit, because the broker drops a record after its last delivery");
             }
+            warnIf(
+                    entry,
+                    DELIVERY_LIMIT,
+                    String.valueOf(settings.maxDeliveries),
+                    "loses a failing record if the processor stops during its last delivery,",
+                    String.valueOf(settings.maxDeliveries + 1));
             warnIf(
                     entry,
                     "share.isolation.level",

@@ -13,7 +13,7 @@ import org.apache.kafka.common.TopicPartition;
  * static final Topic<String, Payment> PAYMENTS = Topic.of("payments", Serdes::String, PaymentSerde::new);
  *
  * try (var processor = ExactlyOnceProcessor.builder("localhost:9092", "payments")
- *         .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), pay(order.value())))
+ *         .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
  *         .deadLetterTopic("orders-dead")
  *         .build()) {
  *     processor.run();

@@ -42,9 +42,8 @@ final class OffsetReset {
     /** {@return where to start to read these partitions} Does not wait for the responses. */
     Map<TopicPartition, CompletableFuture<Long>> offsets(AdminQueries cluster, Collection<TopicPartition> partitions) {
         if (policy.equals("none")) {
-            throw new ConfigException("auto.offset.reset=none, and "
-                    + partitions.iterator().next()
-                    + " has no valid committed offset: set it with kafka-consumer-groups.sh --reset-offsets");
+            throw new ConfigException("auto.offset.reset=none, and the partitions " + partitions
+                    + " have no valid committed offset. Set the offsets with kafka-consumer-groups.sh --reset-offsets");
         }
         Map<TopicPartition, CompletableFuture<Long>> offsets = cluster.offsetsOfLeaders(
                 partitions, policy.equals("earliest") ? OffsetSpec.earliest() : OffsetSpec.latest());

@@ -566,8 +566,8 @@ final class ShareInput implements Input {
         if (!last.isEmpty()) {
             LOG.error(
                     "{}: stopping before the dead letters of {} are committed. If these records have reached"
-                            + " share.delivery.count.limit, the broker drops them. In that case, write them to the"
-                            + " input topic again",
+                            + " share.delivery.count.limit, the broker drops them. In that case, write them again, to a"
+                            + " topic that only this group reads",
                     lane,
                     last);
         }

@@ -94,7 +94,7 @@ public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
         return text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
     }
 
-    /** {@return whether the application asked for the stop} */
+    /** {@return whether the application, a signal or an interrupt has requested the stop} */
     public boolean isRequested() {
         return kind == Kind.REQUESTED;
     }

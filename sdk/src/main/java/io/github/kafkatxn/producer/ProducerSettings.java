@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  *       finished the transaction, which usually takes a millisecond or two. The wait doubles with each further retry:
  *       up to {@code retry.backoff.max.ms} for records, and up to 100 ms for requests to a coordinator.
  *   <li>{@code transaction.timeout.ms=40000}: this is shorter than the session timeout of a consumer (45 s). So the
- *       broker aborts the transaction of a stuck instance before another instance takes over its partitions.
+ *       broker aborts the transaction of a stuck instance at about the time when another instance takes over its
+ *       partitions.
  *   <li>{@code delivery.timeout.ms}: three quarters of the transaction timeout, at most 30 s. So a record fails before
  *       the broker aborts the transaction.
  *   <li>{@code request.timeout.ms}: half of {@code delivery.timeout.ms}, at most 15 s.

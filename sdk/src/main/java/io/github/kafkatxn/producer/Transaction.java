@@ -255,7 +255,8 @@ public final class Transaction<K, V> {
      *     {@code inDoubt} means that the response did not arrive in time, so the transaction may be committed. To find
      *     out, repeat this call. If the transaction contains offsets, you can instead call
      *     {@link TransactionalProducer#recreate()} and read the committed offsets. Every other failure is the first
-     *     failure of the transaction, or the error of the coordinator
+     *     failure of the transaction, or the error of the coordinator. It can be {@code inDoubt} too, with
+     *     {@code RECREATE} or {@code STOP}
      */
     public TxnResult<TransactionStats> commit() {
         TxnError refused = refusal(Operation.COMMIT);
@@ -268,9 +269,9 @@ public final class Transaction<K, V> {
      * {@linkplain ProducerSettings#callTimeout() call timeout}. If {@link #commit()} has already aborted the
      * transaction, this call succeeds.
      *
-     * @return success after the abort. {@code RETRY_CALL} if the response did not arrive in time, for the first two
-     *     calls. After any other failure, create a new producer with the same transactional id, which ends the
-     *     transaction. Never {@link TxnResult.Abortable}
+     * @return success after the abort. {@code RETRY_CALL} if the response did not arrive in time; after the third
+     *     unanswered abort, the action is {@code RECREATE}. After any other failure, create a new producer with the
+     *     same transactional id, which ends the transaction. Never {@link TxnResult.Abortable}
      */
     public TxnResult<TransactionStats> abort() {
         TxnError refused = end.abortedByCommit() ? null : refusal(Operation.ABORT);

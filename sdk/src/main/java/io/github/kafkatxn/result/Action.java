@@ -3,8 +3,8 @@ package io.github.kafkatxn.result;
 /** The next step of the caller after a failure. */
 public enum Action {
     /**
-     * Repeat the same call. After an unanswered commit or abort, only this call and {@code close} are allowed, because
-     * the transaction may already have ended.
+     * Repeat the same call. After an unanswered commit or abort, only this call, {@code recreate} and {@code close} are
+     * allowed, because the transaction may already have ended.
      */
     RETRY_CALL,
 

@@ -13,7 +13,7 @@ import java.util.function.Function;
  * TxnResult<TransactionStats> committed = transaction.commit();
  * committed.error().ifPresent(error -> {
  *     switch (error.action()) {
- *         case RETRY_CALL -> ...                 // commit again; no other call is allowed
+ *         case RETRY_CALL -> ...                 // commit again; an abort is not allowed
  *         case ABORT_AND_REPLAY -> ...           // transaction.abort(), seek to the committed offsets
  *         case ABORT_AND_RESET_POSITIONS -> ...  // transaction.abort(), seek to the committed offsets or the beginning
  *         case RECREATE -> ...                   // producer.recreate(), continue at the committed offsets

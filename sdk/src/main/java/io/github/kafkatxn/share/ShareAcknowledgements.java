@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class ShareAcknowledgements {
     private static final byte GAP = 0;
 
-    private final Map<TopicIdPartition, List<Batch>> batches;
+    private final Map<TopicIdPartition, List<AcknowledgementBatch>> batches;
     private final int records;
     private final Map<TopicIdPartition, ? extends PartitionAcknowledgements<?, ?>> taken;
     private final Object consumer;
@@ -34,7 +34,7 @@ public final class ShareAcknowledgements {
      * @param types the ids of {@link AcknowledgeType}, or 0 for an offset without a record (a gap). Contains one id for
      *     the whole range, or one id for each offset
      */
-    public record Batch(long firstOffset, long lastOffset, List<Byte> types) {
+    public record AcknowledgementBatch(long firstOffset, long lastOffset, List<Byte> types) {
 
         /**
          * Copies the list.
@@ -43,7 +43,7 @@ public final class ShareAcknowledgements {
          * @param lastOffset the last offset, inclusive
          * @param types without null elements
          */
-        public Batch {
+        public AcknowledgementBatch {
             types = List.copyOf(types);
         }
     }
@@ -51,7 +51,7 @@ public final class ShareAcknowledgements {
     ShareAcknowledgements(Map<TopicIdPartition, ? extends PartitionAcknowledgements<?, ?>> taken, Object consumer) {
         this.taken = Map.copyOf(taken);
         this.consumer = consumer;
-        Map<TopicIdPartition, List<Batch>> all = new HashMap<>();
+        Map<TopicIdPartition, List<AcknowledgementBatch>> all = new HashMap<>();
         taken.forEach((partition, of) -> all.put(partition, batches(of.types())));
         this.batches = Map.copyOf(all);
         this.records =
@@ -59,7 +59,7 @@ public final class ShareAcknowledgements {
     }
 
     /** {@return the acknowledged offsets of each partition, in ascending order} */
-    public Map<TopicIdPartition, List<Batch>> batches() {
+    public Map<TopicIdPartition, List<AcknowledgementBatch>> batches() {
         return batches;
     }
 
@@ -81,8 +81,8 @@ public final class ShareAcknowledgements {
         return consumer == other;
     }
 
-    private static List<Batch> batches(SortedMap<Long, ? extends @Nullable AcknowledgeType> types) {
-        List<Batch> batches = new ArrayList<>();
+    private static List<AcknowledgementBatch> batches(SortedMap<Long, ? extends @Nullable AcknowledgeType> types) {
+        List<AcknowledgementBatch> batches = new ArrayList<>();
         List<Byte> run = new ArrayList<>();
         long first = 0;
         for (Map.Entry<Long, ? extends @Nullable AcknowledgeType> entry : types.entrySet()) {
@@ -103,9 +103,9 @@ public final class ShareAcknowledgements {
         return List.copyOf(batches);
     }
 
-    private static Batch batch(long first, List<Byte> types) {
+    private static AcknowledgementBatch batch(long first, List<Byte> types) {
         boolean uniform = types.stream().distinct().count() == 1;
-        return new Batch(first, first + types.size() - 1, uniform ? types.subList(0, 1) : types);
+        return new AcknowledgementBatch(first, first + types.size() - 1, uniform ? types.subList(0, 1) : types);
     }
 
     @Override

@@ -3,7 +3,7 @@ package io.github.kafkatxn.share;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.internal.client.ShareConsumerInternals.PartitionAcknowledgements;
-import io.github.kafkatxn.share.ShareAcknowledgements.Batch;
+import io.github.kafkatxn.share.ShareAcknowledgements.AcknowledgementBatch;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -36,9 +36,9 @@ class ShareAcknowledgementsTest {
                 .containsExactly(Map.entry(
                         PARTITION,
                         List.of(
-                                new Batch(3, 4, bytes(1)),
-                                new Batch(6, 8, bytes(3, 0, 2)),
-                                new Batch(Long.MAX_VALUE, Long.MAX_VALUE, bytes(0)))));
+                                new AcknowledgementBatch(3, 4, bytes(1)),
+                                new AcknowledgementBatch(6, 8, bytes(3, 0, 2)),
+                                new AcknowledgementBatch(Long.MAX_VALUE, Long.MAX_VALUE, bytes(0)))));
         assertThat(acknowledgements.records()).isOne();
         assertThat(acknowledgements.isEmpty()).isFalse();
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
+import io.github.kafkatxn.processor.StopReason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,18 @@ abstract class PositionsContract extends ProcessorContract {
                 .containsExactlyElementsOf(fed.stream()
                         .filter(value -> fed.indexOf(value) < 5 || fed.indexOf(value) >= 8)
                         .toList());
+    }
+
+    @Test
+    void withoutAnOffsetAndAResetPolicyTheProcessorNamesAllPartitions() {
+        Topics topics = topics(2);
+
+        StopReason reason =
+                awaitStop(start(copy(topics, new ProcessorEvents()).consumerProperty("auto.offset.reset", "none")));
+
+        assertThat(reason.kind()).isEqualTo(StopReason.Kind.CONFIGURATION);
+        assertThat(reason.message())
+                .contains(topics.partition(0).toString(), topics.partition(1).toString(), "--reset-offsets");
     }
 
     /** The group has not processed a record yet when it restarts. */

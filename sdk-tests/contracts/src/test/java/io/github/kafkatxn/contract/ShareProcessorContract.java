@@ -284,6 +284,19 @@ abstract class ShareProcessorContract extends ShareContract {
     }
 
     @Test
+    void maxDeliveriesEqualToTheLimitOfTheGroupCausesAWarning() {
+        Topics topics = shareTopics(1);
+        feed(topics, 0, 1);
+        try (CapturedLog log = new CapturedLog()) {
+            startShare(topics, settings(topics).maxDeliveries(5), topics.copy());
+            assertAllDone(topics);
+
+            assertThat(log.lines("--group " + topics.group() + " --add-config share.delivery.count.limit=6"))
+                    .hasSize(1);
+        }
+    }
+
+    @Test
     void withoutAtLeastOnceItStartsOnlyOnClustersWithKip1289() {
         Topics topics = shareTopics(1);
         feed(topics, 0, 1);

@@ -257,8 +257,9 @@ public final class ReferenceCluster implements AutoCloseable {
     }
 
     /**
-     * Makes a share group start at the first record of its topics, and read only committed records. By default, a share
-     * group skips the records that are older than its first fetch.
+     * Makes a share group start at the first record of its topics, read only committed records, and deliver a record up
+     * to 10 times, unless the group has its own limit. By default, a share group skips the records that are older than
+     * its first fetch.
      *
      * @param group the id of a share group that has not fetched yet
      */
@@ -267,6 +268,7 @@ public final class ReferenceCluster implements AutoCloseable {
             Map<String, String> configs = new HashMap<>(decide.image().groupConfigs(group));
             configs.put("share.auto.offset.reset", "earliest");
             configs.put("share.isolation.level", "read_committed");
+            configs.putIfAbsent("share.delivery.count.limit", "10");
             decide.setGroupConfigs(group, configs);
             return true;
         });

@@ -20,7 +20,7 @@ import org.apache.kafka.common.config.ConfigException;
  * <pre>{@code
  * .on(ORDERS, JdbcTransform.of(dataSource, (connection, order, outputs) -> {
  *     debit(connection, order.value());
- *     outputs.send(PAYMENTS, order.key(), pay(order.value()));
+ *     outputs.send(PAYMENTS, order.key(), toPayment(order.value()));
  * }))
  * }</pre>
  *

@@ -1,7 +1,7 @@
 package io.github.kafkatxn.internal.share;
 
 import io.github.kafkatxn.internal.wire.TransactionalIdentity;
-import io.github.kafkatxn.share.ShareAcknowledgements.Batch;
+import io.github.kafkatxn.share.ShareAcknowledgements.AcknowledgementBatch;
 import io.github.kafkatxn.share.ShareGroupMetadata;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -35,7 +35,9 @@ import org.apache.kafka.common.requests.CorrelationIdMismatchException;
  * @param batches the acknowledgements of each partition
  */
 record TxnShareAcknowledge(
-        TransactionalIdentity producer, ShareGroupMetadata member, Map<TopicIdPartition, List<Batch>> batches) {
+        TransactionalIdentity producer,
+        ShareGroupMetadata member,
+        Map<TopicIdPartition, List<AcknowledgementBatch>> batches) {
     /** The API key. The first draft had 93, but Apache Kafka 4.4.0 uses 93 for another API. */
     static final short KEY = 95;
 

@@ -7,7 +7,7 @@ import io.github.kafkatxn.internal.wire.ErrorCodeExceptions;
 import io.github.kafkatxn.internal.wire.MissingCapabilityException;
 import io.github.kafkatxn.internal.wire.RefusedPartitionsException;
 import io.github.kafkatxn.internal.wire.TransactionalIdentity;
-import io.github.kafkatxn.share.ShareAcknowledgements.Batch;
+import io.github.kafkatxn.share.ShareAcknowledgements.AcknowledgementBatch;
 import io.github.kafkatxn.share.ShareGroupMetadata;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -49,7 +49,7 @@ final class TxnShareAcknowledgeCall {
     private final Connections connections;
     private final TransactionalIdentity producer;
     private final ShareGroupMetadata member;
-    private final Map<TopicIdPartition, List<Batch>> pending;
+    private final Map<TopicIdPartition, List<AcknowledgementBatch>> pending;
     private final Runnable beforeFirstRequest;
     private final Deadline deadline;
     private final Map<TopicIdPartition, Integer> repeatsLeft = new HashMap<>();
@@ -60,7 +60,7 @@ final class TxnShareAcknowledgeCall {
             Connections connections,
             TransactionalIdentity producer,
             ShareGroupMetadata member,
-            Map<TopicIdPartition, List<Batch>> batches,
+            Map<TopicIdPartition, List<AcknowledgementBatch>> batches,
             Runnable beforeFirstRequest,
             Deadline deadline) {
         this.connections = connections;
@@ -103,13 +103,13 @@ final class TxnShareAcknowledgeCall {
     }
 
     private void send(Map<TopicIdPartition, Node> leaderOf, Map<TopicIdPartition, ApiException> refused) {
-        Map<Node, Map<TopicIdPartition, List<Batch>>> byLeader = new HashMap<>();
+        Map<Node, Map<TopicIdPartition, List<AcknowledgementBatch>>> byLeader = new HashMap<>();
         leaderOf.forEach((partition, leader) -> byLeader.computeIfAbsent(leader, node -> new HashMap<>())
                 .put(partition, pending.getOrDefault(partition, List.of())));
         Map<Node, LeaderConnection> byNode = connections.toLeaders().connect(byLeader.keySet(), deadline);
         checkCapabilities(byNode);
         // Nodes from different Metadata responses can have different racks and still be the same broker.
-        Map<LeaderConnection, Map<TopicIdPartition, List<Batch>>> byConnection = new HashMap<>();
+        Map<LeaderConnection, Map<TopicIdPartition, List<AcknowledgementBatch>>> byConnection = new HashMap<>();
         byNode.forEach((leader, connection) -> byConnection
                 .computeIfAbsent(connection, each -> new HashMap<>())
                 .putAll(byLeader.getOrDefault(leader, Map.of())));
