@@ -190,6 +190,23 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
+    void aRelayThatClosesTakesOverFromAClosedOne() throws Exception {
+        Outbox active = shop.outbox(shop.database);
+        shop.send(active, List.of("a"));
+        shop.awaitEmpty("outbox");
+        AtomicInteger polls = new AtomicInteger();
+        Outbox standby = shop.outbox(shop.database(
+                ObservedDataSource.of(shop.pool, step -> polls.addAndGet(step.equals("after commit") ? 1 : 0))));
+        Shop.await(() -> polls.get() > 2);
+
+        active.close();
+        shop.send(standby, List.of("b"));
+        standby.close();
+
+        assertThat(shop.query("SELECT id FROM #outbox")).isEmpty();
+    }
+
+    @Test
     void aRelayThatClosesDoesNotTakeOverFromASlowOne(ReferenceCluster kafka) throws Exception {
         Outbox active = shop.outbox(shop.database);
         shop.send(active, List.of("a"));

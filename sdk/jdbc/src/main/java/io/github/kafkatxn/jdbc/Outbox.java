@@ -127,9 +127,9 @@ public final class Outbox implements AutoCloseable {
 
     /**
      * Stops the relay, and waits at most 10 seconds. An active relay first sends the waiting records, for up to 4
-     * seconds. If this relay is not active, records wait, and the active relay has made no progress since the start of
-     * this outbox, this relay takes over and sends them. It does so at the earliest 2 seconds after its start. Another
-     * instance or the next start sends the remaining records.
+     * seconds. If this relay is not active, records wait, and the active relay has closed, this relay takes over and
+     * sends them. It also does so if the active relay has made no progress since this outbox started, but at the
+     * earliest 2 seconds after that start. Another instance or the next start sends the remaining records.
      */
     @Override
     public void close() {

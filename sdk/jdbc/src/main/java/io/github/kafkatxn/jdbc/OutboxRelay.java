@@ -113,16 +113,19 @@ final class OutboxRelay {
                 failure = null;
             }
         } while (!isClosedWithin(HEARTBEAT));
-        return seenAlive ? null : takeOverAtClose(heartbeat, changed);
+        return takeOverAtClose(seenAlive ? -1 : heartbeat, changed);
     }
 
     /**
-     * Takes over sooner if rows wait and the active relay has made no progress since this one started. Otherwise a job
-     * shorter than {@code takeoverAfter} could never replace a crashed relay.
+     * If rows wait, takes over from a relay that has closed, or that has made no progress since this one started.
+     * Otherwise a job shorter than {@code takeoverAfter} could never replace a crashed relay.
+     *
+     * @param firstHeartbeat the heartbeat that has not changed so far, or -1 if it has changed
      */
-    private @Nullable RelayRow takeOverAtClose(long heartbeat, long changed) throws SQLException {
+    private @Nullable RelayRow takeOverAtClose(long firstHeartbeat, long changed) throws SQLException {
         RelayRow row = tables.relayRow();
-        while (row.heartbeat() == heartbeat && tables.oldestId().isPresent()) {
+        while ((row.free() || row.heartbeat() == firstHeartbeat)
+                && tables.oldestId().isPresent()) {
             if (takeOver(row, changed, TAKEOVER_AT_CLOSE)) {
                 return row;
             }
