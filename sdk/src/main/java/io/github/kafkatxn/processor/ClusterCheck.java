@@ -153,7 +153,8 @@ final class ClusterCheck {
                 throw new ConfigException(
                         "maxDeliveries=" + settings.maxDeliveries + " is above " + DELIVERY_LIMIT + "="
                                 + value + " of the group " + settings.groupId
-                                + ". Keep maxDeliveries below that limit, because the broker drops a record after its last delivery");
+                                + ". Keep maxDeliveries below that limit, because the broker drops a record after its"
+                                + " last delivery");
             }
             warnIf(
                     entry,

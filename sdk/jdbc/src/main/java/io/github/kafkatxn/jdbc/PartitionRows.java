@@ -103,6 +103,12 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
         return true;
     }
 
+    boolean hasReached(Sql sql, long position) throws SQLException {
+        String query = "SELECT 1 FROM #positions" + WHERE + " AND next_offset >= ?";
+        return !sql.query(query, row -> true, group, topicId, partition, position)
+                .isEmpty();
+    }
+
     Optional<byte[]> outputsAfter(Sql sql, long offset) throws SQLException {
         String query =
                 "SELECT content FROM #outputs" + WHERE + " AND next_offset > ? ORDER BY next_offset LIMIT 1 FOR UPDATE";

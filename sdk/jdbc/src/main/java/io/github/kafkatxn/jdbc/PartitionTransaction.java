@@ -29,6 +29,9 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
     /** No further record may use this transaction. */
     private boolean full;
 
+    /** The commit may run code of the application. */
+    private boolean hasCallbacks;
+
     PartitionTransaction(
             Database database,
             JdbcTransaction transaction,
@@ -87,7 +90,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         transaction.checkParticipants();
         try {
             handler.handle(guard.guarded, record, outputs);
-            full |= !transaction.endRecord();
+            hasCallbacks = !transaction.endRecord();
         } catch (Exception e) {
             guard.requireNoForbiddenCall();
             transaction.checkParticipants();
@@ -102,7 +105,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
 
     @Override
     public boolean isFull() {
-        return full || limit.isReached(begun);
+        return full || hasCallbacks || limit.isReached(begun);
     }
 
     @Override
@@ -118,6 +121,27 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
             throw e;
         } catch (SQLException | RuntimeException e) {
             throw classify(e);
+        }
+        if (hasCallbacks) {
+            requireCommitted(newPosition);
+        }
+    }
+
+    /**
+     * Some callbacks run after {@link #store}. If one of them ignores an SQL error, PostgreSQL rolls the transaction
+     * back, but its driver reports a successful commit.
+     */
+    private void requireCommitted(long newPosition) {
+        boolean committed;
+        try {
+            committed = database.inTransaction(after -> rows.hasReached(after, newPosition));
+        } catch (SQLException | RuntimeException e) {
+            throw database.failure("check the commit", e);
+        }
+        if (!committed) {
+            throw new IllegalStateException(
+                    "The database has rolled the transaction back during the commit."
+                            + " A callback or an entity listener has probably caught an SQL error. It must not catch such errors");
         }
     }
 

@@ -112,7 +112,6 @@ public final class DatabaseAutoConfiguration {
      */
     @Bean
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)
-    @DependsOn(REGISTRATION)
     OutboxTemplate kafkaTxnOutboxTemplate(
             KafkaTxnProperties properties,
             @Qualifier(OUTBOX) ObjectProvider<Outbox> outbox,
@@ -122,8 +121,8 @@ public final class DatabaseAutoConfiguration {
             throw new IllegalArgumentException("the OutboxTemplate needs an outbox: set " + OUTBOX_NAME
                     + " to a name that all instances of this application share, such as shop-outbox");
         }
-        // An entity listener must not create the outbox. Spring would close it after JPA, which the relay needs.
-        if (!TransactionManagers.isCreatingJpa(beans)) {
+        // The outbox needs JPA, and an entity listener may need a template. Creating the outbox now would be a cycle.
+        if (!TransactionManagers.awaitsJpa(beans)) {
             outbox.getObject();
         }
         return new OutboxTemplate(() -> Objects.requireNonNullElseGet(started, outbox::getObject), dataSource);

@@ -8,7 +8,8 @@ import io.github.kafkatxn.processor.ProcessorBuilder;
  * <pre>
  * &#64;Bean
  * ProcessorDefinition payments() {
- *     return processor -&gt; processor.on(ORDERS, (order, outputs) -&gt; outputs.send(PAYMENTS, order.key(), toPayment(order)));
+ *     return processor -&gt;
+ *             processor.on(ORDERS, (order, outputs) -&gt; outputs.send(PAYMENTS, order.key(), toPayment(order)));
  * }
  * </pre>
  *

@@ -3,11 +3,15 @@ package io.github.kafkatxn.spring;
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import java.sql.Connection;
 import java.sql.SQLTransactionRollbackException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
 import javax.sql.DataSource;
 import org.apache.kafka.common.config.ConfigException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -23,6 +27,7 @@ final class SpringTransaction implements JdbcTransaction {
     private final PlatformTransactionManager manager;
     private final TransactionStatus status;
     private final Object resourceKey;
+    private final ConnectionHolder holder;
     private final Connection connection;
     private boolean committed;
 
@@ -38,20 +43,37 @@ final class SpringTransaction implements JdbcTransaction {
         // A bean may create the tables during its own transaction. In H2 and MySQL, CREATE TABLE would commit that one.
         this.status = manager.getTransaction(
                 new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW));
-        if (!(TransactionSynchronizationManager.getResource(resourceKey) instanceof ConnectionHolder holder)) {
+        if (!(TransactionSynchronizationManager.getResource(resourceKey) instanceof ConnectionHolder bound)) {
             manager.rollback(status);
             throw new ConfigException(
                     "The transaction manager " + manager.getClass().getName()
                             + " does not share its JDBC connection. Give it a JpaDialect that does, such as HibernateJpaDialect");
         }
+        this.connection = bound.getConnection();
+        this.holder = manager instanceof DataSourceTransactionManager ? bound : rebindAsActive(bound);
         // Without this call, the holder would release the connection after each statement of a JdbcTemplate.
         holder.requested();
-        this.connection = holder.getConnection();
         OpenTransaction.of(dataSource)
                 .ifPresent(open -> open.beforeSuspend(() -> {
                     suspended = true;
                     requireOwnTransactionIfSuspended();
                 }));
+    }
+
+    /**
+     * JPA does not mark its connection as part of a transaction. So a JdbcTransactionManager of the same data source
+     * would not join, but would commit the changes of the record without its position.
+     */
+    private ConnectionHolder rebindAsActive(ConnectionHolder ofJpa) {
+        ConnectionHolder active = new ConnectionHolder(ofJpa.getConnection(), true);
+        Date deadline = ofJpa.getDeadline();
+        if (deadline != null) {
+            active.setTimeoutInMillis(
+                    Duration.between(Instant.now(), deadline.toInstant()).toMillis());
+        }
+        TransactionSynchronizationManager.unbindResource(resourceKey);
+        TransactionSynchronizationManager.bindResource(resourceKey, active);
+        return active;
     }
 
     /**
@@ -95,20 +117,28 @@ final class SpringTransaction implements JdbcTransaction {
      */
     @Override
     public boolean endRecord() {
-        // The transform may have caught the exception.
-        requireOwnTransactionIfSuspended();
-        if (status.isRollbackOnly()) {
-            throw new IllegalStateException(
-                    "The transform has returned, but Spring has marked its transaction as rollback-only."
-                            + " If the transform catches the exception of a @Transactional method,"
-                            + " list that exception in noRollbackFor");
-        }
-        status.flush();
-        // An entity listener may have caught the same exception during the flush.
-        requireOwnTransactionIfSuspended();
+        writeEntities();
         boolean more = !suspended && !hasCallbacks() && clearEntities();
         shared |= more;
         return more;
+    }
+
+    /** Flushes JPA. Fails if the application has caught an exception that forbids the commit. */
+    private void writeEntities() {
+        requireNoIgnoredFailure();
+        status.flush();
+        // The flush calls entity listeners.
+        requireNoIgnoredFailure();
+    }
+
+    private void requireNoIgnoredFailure() {
+        requireOwnTransactionIfSuspended();
+        if (status.isRollbackOnly() || holder.isRollbackOnly()) {
+            throw new IllegalStateException("A @Transactional method has failed, and Spring has marked the transaction"
+                    + " as rollback-only, but the processor has not received the exception. If the method has a retry"
+                    + " annotation, remove it: the processor repeats the record. If your code catches the exception,"
+                    + " list it in noRollbackFor");
+        }
     }
 
     /** {@return false if the commit still needs the cached entities} */
@@ -156,8 +186,7 @@ final class SpringTransaction implements JdbcTransaction {
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
             @Override
             public void beforeCommit(boolean readOnly) {
-                // A BEFORE_COMMIT listener may have caught the exception.
-                requireOwnTransactionIfSuspended();
+                writeEntities();
                 shared = false;
                 statements.run();
             }

@@ -110,7 +110,7 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
 
     /**
      * Searches again, and warns about tenants. The first search misses the manager of JPA if an entity listener injects
-     * the outbox, because Spring is then still creating that manager.
+     * the bean Database or Outbox, because Spring is then still creating that manager.
      */
     @Override
     public void afterSingletonsInstantiated() {
@@ -133,15 +133,15 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
     }
 
     /**
-     * {@return whether Spring is creating an entity manager factory now, and thus its entity listeners} With a
-     * background bootstrap, JPA creates the listeners later, on another thread.
+     * {@return whether an entity manager factory, and thus its entity listeners, are not complete yet} Spring creates
+     * servlet filters before JPA. With a background bootstrap, JPA creates the listeners on another thread.
      */
-    static boolean isCreatingJpa(ConfigurableListableBeanFactory beans) {
+    static boolean awaitsJpa(ConfigurableListableBeanFactory beans) {
         return HAS_JPA
                 && (OpenTransaction.isCalledByJpaProvider()
                         || Stream.of(beans.getBeanNamesForType(AbstractEntityManagerFactoryBean.class, true, false))
                                 .map(BeanFactoryUtils::transformedBeanName)
-                                .anyMatch(beans::isCurrentlyInCreation));
+                                .anyMatch(name -> !beans.containsSingleton(name)));
     }
 
     private static boolean hasTenants(Object factory) {

@@ -55,6 +55,29 @@ class CallbacksTest {
         });
     }
 
+    /** Spring calls beforeCompletion after the processor has stored the position. */
+    @Test
+    void aRollbackAfterTheLastStatementOfTheProcessorRepeatsTheRecord() throws Exception {
+        shop.produce(shop.orders, "order");
+        AtomicBoolean first = new AtomicBoolean(true);
+        JdbcTransform<String, String> transform = JdbcTransform.of(database, (connection, order, outputs) -> {
+            book(database);
+            outputs.send(shop.payments, order.key(), "paid");
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void beforeCompletion() {
+                    if (first.getAndSet(false)) {
+                        new JdbcTemplate(database).execute("ROLLBACK");
+                    }
+                }
+            });
+        });
+
+        application(transform).run(context -> shop.awaitValues(shop.payments, "paid"));
+
+        assertThat(bookings(database)).isOne();
+    }
+
     @Test
     void aCallbackMayLeaveTheInterruptFlagSet() throws Exception {
         assertEachOrderSeesTheEarlierBookings(() -> {

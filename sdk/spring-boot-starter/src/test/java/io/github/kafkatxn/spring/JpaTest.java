@@ -12,6 +12,7 @@ import io.github.kafkatxn.internal.client.OutageExceptions;
 import io.github.kafkatxn.jdbc.Database;
 import io.github.kafkatxn.jdbc.JdbcTransform;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.RejectedRecordException;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityListeners;
 import jakarta.persistence.EntityManager;
@@ -26,28 +27,35 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
+import org.springframework.context.weaving.LoadTimeWeaverAware;
 import org.springframework.core.env.Environment;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
+import org.springframework.instrument.classloading.LoadTimeWeaver;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Hibernate delays statements and lock checks until the commit. */
@@ -58,16 +66,11 @@ class JpaTest {
         application(kafka).run(context -> {
             EntityManager entities = createWallet(context);
             List.of("1", "2", "3").forEach(order -> kafka.produce("orders", null, order));
-            JdbcTransform<String, String> lock = JdbcTransform.of(
-                    context.getBean(Database.class),
+            process(
+                    kafka,
+                    context,
                     (connection, order, outputs) ->
                             entities.find(Wallet.class, 1, LockModeType.OPTIMISTIC_FORCE_INCREMENT));
-            try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
-                    .on(ORDERS, lock)
-                    .build()) {
-                processor.start();
-                kafka.awaitLagZero("g");
-            }
             assertThat(storedVersion(context)).isEqualTo(3);
         });
     }
@@ -89,23 +92,77 @@ class JpaTest {
                 }
             });
             IntStream.range(0, 20).forEach(order -> kafka.produce("orders", null, Integer.toString(order)));
-            JdbcTransform<String, String> transform =
-                    JdbcTransform.of(context.getBean(Database.class), (connection, order, outputs) -> {
-                        if (order.offset() == 15) {
-                            Wallet wallet = entities.find(Wallet.class, 1);
-                            wallet.listener = () -> call(outside, () -> audited.add(order.value()));
-                            wallet.cents++;
-                        }
-                    });
-            try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
-                    .on(ORDERS, transform)
-                    .build()) {
-                processor.start();
-                kafka.awaitLagZero("g");
-            }
+            process(kafka, context, (connection, order, outputs) -> {
+                if (order.offset() == 15) {
+                    Wallet wallet = entities.find(Wallet.class, 1);
+                    wallet.listener = () -> call(outside, () -> audited.add(order.value()));
+                    wallet.cents++;
+                }
+            });
 
             assertThat(audited).containsExactly("15");
             assertThat(failedAtCommit).isEmpty();
+        });
+    }
+
+    /** PostgreSQL rolls back like this if the entity listener catches an SQL error. */
+    @Test
+    void aRollbackInTheListenerOfAnEntityThatACallbackChangesRepeatsTheRecord(ReferenceCluster kafka) {
+        application(kafka).run(context -> {
+            EntityManager entities = createWallet(context);
+            kafka.produce("orders", null, "1");
+            AtomicBoolean first = new AtomicBoolean(true);
+            AtomicInteger commits = new AtomicInteger();
+            TransactionSynchronization callback = new TransactionSynchronization() {
+                @Override
+                public void beforeCommit(boolean readOnly) {
+                    Wallet wallet = entities.find(Wallet.class, 1);
+                    wallet.cents++;
+                    if (first.getAndSet(false)) {
+                        wallet.listener =
+                                () -> context.getBean(JdbcTemplate.class).execute("ROLLBACK");
+                    }
+                }
+
+                @Override
+                public void afterCommit() {
+                    commits.incrementAndGet();
+                }
+            };
+
+            process(
+                    kafka,
+                    context,
+                    (connection, order, outputs) ->
+                            TransactionSynchronizationManager.registerSynchronization(callback));
+
+            assertThat(storedVersion(context)).isOne();
+            assertThat(commits).hasValue(1);
+        });
+    }
+
+    @Test
+    void aJdbcTransactionManagerJoinsTheTransactionOfJpa(ReferenceCluster kafka) {
+        application(kafka).run(context -> {
+            createWallet(context);
+            List.of("booked", "rejected", "caught", "booked").forEach(order -> kafka.produce("orders", null, order));
+            JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+            var method = new TransactionTemplate(new JdbcTransactionManager(context.getBean(DataSource.class)));
+
+            process(kafka, context, (connection, order, outputs) -> {
+                call(method, () -> {
+                    jdbc.update("UPDATE wallet SET version = version + 1");
+                    if (order.value().equals("caught")) {
+                        throw new IllegalStateException("no funds");
+                    }
+                });
+                if (order.value().equals("rejected")) {
+                    throw new RejectedRecordException("unknown customer");
+                }
+            });
+
+            assertThat(storedVersion(context)).isEqualTo(2);
+            assertThat(kafka.records("dead")).extracting(TopicRecord::value).containsExactly("rejected", "caught");
         });
     }
 
@@ -158,9 +215,10 @@ class JpaTest {
 
     /** Spring creates the listener, and thus the template, while it creates the transaction manager of JPA. */
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void anEntityListenerMayInjectTheOutbox(boolean deferred, ReferenceCluster kafka) {
+    @CsvSource({"false,false", "true,false", "false,true", "true,true"})
+    void anEntityListenerMayInjectTheOutbox(boolean deferred, boolean filter, ReferenceCluster kafka) {
         application(kafka)
+                .withUserConfiguration(filter ? Filter.class : Entities.class)
                 .withPropertyValues(
                         "kafka-txn.outbox.name=outbox",
                         "kafka-txn.outbox.poll-interval=1s",
@@ -179,6 +237,14 @@ class JpaTest {
         assertThat(kafka.records("orders"))
                 .extracting(TopicRecord::value)
                 .containsExactly("receipt", "before the stop");
+    }
+
+    /** Like a servlet filter, Spring creates this bean before JPA. */
+    static class Filter implements LoadTimeWeaverAware {
+        Filter(OutboxTemplate outbox) {}
+
+        @Override
+        public void setLoadTimeWeaver(LoadTimeWeaver weaver) {}
     }
 
     @Test
@@ -256,8 +322,19 @@ class JpaTest {
         }
     }
 
+    private static void process(
+            ReferenceCluster kafka, ApplicationContext context, JdbcTransform.Handler<String, String> handler) {
+        try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
+                .on(ORDERS, JdbcTransform.of(context.getBean(Database.class), handler))
+                .deadLetterTopic("dead")
+                .build()) {
+            processor.start();
+            kafka.awaitLagZero("g");
+        }
+    }
+
     private static ApplicationContextRunner application(ReferenceCluster kafka) {
-        kafka.createTopics("orders:1");
+        kafka.createTopics("orders:1", "dead");
         return DatabaseTest.withJpa()
                 .withUserConfiguration(Entities.class)
                 .withPropertyValues(

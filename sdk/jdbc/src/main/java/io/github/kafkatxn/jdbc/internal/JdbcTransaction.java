@@ -23,7 +23,7 @@ public interface JdbcTransaction extends AutoCloseable {
     /**
      * The transform has returned for one record. A framework can write and clear its caches before the next record.
      *
-     * @return whether another record may use this transaction
+     * @return whether another record may use this transaction; false if the commit may run code of the application
      */
     default boolean endRecord() {
         return true;
