@@ -43,6 +43,9 @@ final class PooledProducer extends Thread {
     /** How long the last committed transaction took; less if batches were rejected since then. */
     private Duration lastDuration = Duration.ZERO;
 
+    /** The number of records in the last committed transaction. */
+    private int lastRecords;
+
     PooledProducer(BatchQueue queue, ProducerSettings settings) {
         super("kafka-txn-pool | " + settings.transactionalId());
         setDaemon(true);
@@ -141,7 +144,8 @@ final class PooledProducer extends Thread {
             if (batch == null) {
                 return;
             }
-            if (queue.hasWaiting() && batch.deadline.remaining().compareTo(lastDuration) < 0) {
+            boolean muchSmaller = batch.records.size() < lastRecords / 10;
+            if (queue.hasWaiting() && !muchSmaller && batch.deadline.remaining().compareTo(lastDuration) < 0) {
                 // The caller would probably not receive the result, and other batches have more time.
                 lastDuration = lastDuration.dividedBy(2);
                 batch.end(new TimeoutException("no producer was free in time"));
@@ -204,6 +208,7 @@ final class PooledProducer extends Thread {
             failure = commitUntilDeadline(transaction, batch);
             if (failure == null) {
                 lastDuration = Duration.ofNanos(System.nanoTime() - start);
+                lastRecords = batch.records.size();
                 committed(batch);
                 return true;
             }

@@ -17,9 +17,13 @@ import io.github.kafkatxn.result.BatchResult.InDoubt;
 import io.github.kafkatxn.result.BatchResult.NotCommitted;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -62,6 +66,31 @@ class PoolFailuresTest extends ProducerContract {
             } finally {
                 notInSync.remove();
             }
+        }
+    }
+
+    /** When the large batch is committed, the small ones have less time left than it has taken. */
+    @Test
+    void theDurationOfALargeBatchDoesNotRejectSmallOnes() {
+        String out = topic("out");
+        Executor ownThread = task -> new Thread(task).start();
+        try (TransactionPool<String, String> pool = pool(withCallTimeout(LONG).transactionTimeout(LONG), 1)) {
+            FaultRule slow = target.cluster().faults().on(ApiKey.END_TXN).delay(Duration.ofSeconds(12));
+            var large = CompletableFuture.supplyAsync(
+                    () -> pool.run(
+                            LONG,
+                            batch -> Collections.nCopies(100, new ProducerRecord<String, String>(out, "large"))
+                                    .forEach(batch::send)),
+                    ownThread);
+            slow.awaitHit();
+
+            List<CompletableFuture<BatchResult>> small = Stream.of("a", "b")
+                    .map(value -> CompletableFuture.supplyAsync(
+                            () -> send(pool, Duration.ofSeconds(22), out, value), ownThread))
+                    .toList();
+
+            assertThat(large.join()).isInstanceOf(Committed.class);
+            assertThat(small).map(CompletableFuture::join).hasOnlyElementsOfType(Committed.class);
         }
     }
 
