@@ -129,8 +129,8 @@ final class CommitQueue {
      * paused partitions, even if the lane resumed them.
      *
      * <p>A partition with slow or failing transforms has its own limit, so that the other partitions continue. One
-     * fetch can exceed this limit. If many such partitions have large records that need much of the heap, the lane
-     * therefore pauses all partitions.
+     * fetch can exceed this limit. If such partitions need a quarter of the lane's heap, the lane therefore pauses all
+     * partitions of their topics. It pauses the other topics too if all records need two fifths.
      *
      * @param timeout how long to wait while all partitions are full
      */
@@ -152,6 +152,7 @@ final class CommitQueue {
         long slowBytes = 0;
         long maxBytes = maxBytes();
         Set<PartitionQueue> full = new HashSet<>();
+        Set<String> slowTopics = new HashSet<>();
         for (PartitionQueue queue : partitions) {
             if (!queue.isSlow(now)) {
                 records += queue.size();
@@ -159,11 +160,18 @@ final class CommitQueue {
                 continue;
             }
             slowBytes += queue.bytes();
+            slowTopics.add(queue.partition.topic());
             if (queue.size() > maxRecords / share || queue.bytes() > maxBytes / share) {
                 full.add(queue);
             }
         }
-        boolean enough = records > maxRecords || bytes > maxBytes || slowBytes > heap / lanes.getAsInt() / 4;
+        long heapOfLane = heap / lanes.getAsInt();
+        if (slowBytes > heapOfLane / 4) {
+            partitions.stream()
+                    .filter(queue -> slowTopics.contains(queue.partition.topic()))
+                    .forEach(full::add);
+        }
+        boolean enough = records > maxRecords || bytes > maxBytes || bytes + slowBytes > heapOfLane * 2 / 5;
         return enough ? Set.copyOf(partitions) : full;
     }
 

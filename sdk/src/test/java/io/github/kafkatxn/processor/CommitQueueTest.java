@@ -24,7 +24,8 @@ class CommitQueueTest {
     private final AtomicInteger lanes = new AtomicInteger(1);
     private final CommitQueue commits = new CommitQueue(Duration.ofMillis(10), lanes::get);
 
-    private final PartitionQueue empty = add(0);
+    private final PartitionQueue empty = add("in", 0);
+    private final PartitionQueue ofOtherTopic = add("other", 0);
 
     /** One record of each partition needs more memory than a lane may use. */
     @Test
@@ -43,12 +44,21 @@ class CommitQueueTest {
     }
 
     @Test
-    void slowPartitionsPauseTheOthersBeforeTheHeapIsFull() throws InterruptedException {
+    void slowPartitionsThatNeedAThirdOfTheHeapPauseOnlyTheirTopic() throws InterruptedException {
         PartitionQueue last =
                 addRecordToEachPartition((int) (Runtime.getRuntime().maxMemory() / PARTITIONS / 3));
         awaitSlow(last);
 
-        assertThat(commits.fullPartitions(Duration.ZERO)).contains(empty, last);
+        assertThat(commits.fullPartitions(Duration.ZERO)).contains(empty, last).doesNotContain(ofOtherTopic);
+    }
+
+    @Test
+    void slowPartitionsPauseAllTopicsBeforeTheHeapIsFull() throws InterruptedException {
+        PartitionQueue last =
+                addRecordToEachPartition((int) (Runtime.getRuntime().maxMemory() / PARTITIONS / 2));
+        awaitSlow(last);
+
+        assertThat(commits.fullPartitions(Duration.ZERO)).contains(empty, last, ofOtherTopic);
     }
 
     @Test
@@ -79,7 +89,7 @@ class CommitQueueTest {
         byte[] value = new byte[size];
         PartitionQueue last = empty;
         for (int partition = 1; partition <= PARTITIONS; partition++) {
-            last = add(partition);
+            last = add("in", partition);
             commits.append(last, List.of(record(last, value)), new OffsetAndMetadata(1));
         }
         return last;
@@ -91,8 +101,8 @@ class CommitQueueTest {
         }
     }
 
-    private PartitionQueue add(int partition) {
-        PartitionQueue queue = new PartitionQueue(new TopicPartition("in", partition), ROUTE);
+    private PartitionQueue add(String topic, int partition) {
+        PartitionQueue queue = new PartitionQueue(new TopicPartition(topic, partition), ROUTE);
         commits.add(queue);
         return queue;
     }
