@@ -30,6 +30,7 @@ import org.apache.kafka.common.errors.InvalidTxnTimeoutException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -384,14 +385,7 @@ final class CommitLoop {
      */
     private boolean connect() throws InterruptedException {
         while (!lane.isStopping()) {
-            TxnError error = producer.init()
-                    .error()
-                    .map(failure -> failure.withDetail("The transactional id is " + settings.transactionalId() + "."
-                            + (failure.cause() instanceof InvalidTxnTimeoutException
-                                    ? " If you have not set transaction.timeout.ms, lower delivery.timeout.ms"
-                                            + " or request.timeout.ms, because the processor derives it from them."
-                                    : "")))
-                    .orElse(null);
+            TxnError error = producer.init().error().map(this::withAdvice).orElse(null);
             if (error == null) {
                 lane.clientCreated(
                         String.valueOf(settings.properties().get(ProducerConfig.CLIENT_ID_CONFIG)), producer::metrics);
@@ -410,6 +404,18 @@ final class CommitLoop {
             }
         }
         return false;
+    }
+
+    private TxnError withAdvice(TxnError initFailure) {
+        String advice = "";
+        if (initFailure.cause() instanceof InvalidTxnTimeoutException) {
+            advice = " If you have not set transaction.timeout.ms, lower delivery.timeout.ms or request.timeout.ms,"
+                    + " because the processor derives it from them.";
+        } else if (initFailure.cause() instanceof TransactionalIdAuthorizationException) {
+            advice = " A processor uses many ids, so allow Write on the transactional id " + lane.settings.groupId
+                    + " with the pattern type PREFIXED.";
+        }
+        return initFailure.withDetail("The transactional id is " + settings.transactionalId() + "." + advice);
     }
 
     /**

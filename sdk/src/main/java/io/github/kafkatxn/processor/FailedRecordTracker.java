@@ -7,7 +7,9 @@ import io.github.kafkatxn.processor.OutputTopics.NoAnswerException;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
@@ -31,12 +33,19 @@ final class FailedRecordTracker {
     private static final Duration FIRST_OUTAGE_RETRY = Duration.ofMillis(50);
     private static final Duration LONGEST_OUTAGE_RETRY = Duration.ofSeconds(2);
 
+    /** With the default of maxAttempts, the warning about the dead letter comes first. */
+    private static final int ATTEMPTS_BEFORE_WARNING = 5;
+
     private final Lane lane;
     private final Settings settings;
     private final TransformQueue transforms;
+    private final WarningLimiter retryWarnings = new WarningLimiter();
 
     /** Number of records that wait because of an outage. */
     private int stoppedByOutage;
+
+    /** The exceptions that the log has shown during the current outage. Two systems may be unavailable at once. */
+    private final Set<Class<?>> loggedOutages = new HashSet<>();
 
     private long outageSince;
     private boolean closed;
@@ -97,17 +106,34 @@ final class FailedRecordTracker {
                     thrown));
             return false;
         }
+        // For example, Future.get() wraps the Error of a broken deployment, which would fail every record.
+        Throwable error = Causes.find(thrown, e -> e instanceof LinkageError || e instanceof OutOfMemoryError);
+        if (error != null && !rejected) {
+            lane.stop(StopReason.unexpected("the transform for " + record, error));
+            return false;
+        }
         record.failedAttempts++;
         // A deserializer that reads from elsewhere, such as a schema registry, may succeed the next time.
         boolean unreadableBytes = unreadable && Causes.find(thrown, IOException.class::isInstance) == null;
         if (!rejected && !unreadableBytes && record.failedAttempts < settings.maxAttempts) {
-            LOG.debug("{}: the transform for {} has failed, trying again", lane, record, thrown);
+            logRetry(record, thrown);
             lane.notifyListeners(
                     listener -> listener.onRetry(lane.number, record.queue.partition, record.input.offset(), thrown));
             retryLater(record, retryDelay(record), false);
             return false;
         }
         return giveUp(record, thrown);
+    }
+
+    /** Warns if the record delays its partition for a noticeable time. */
+    private void logRetry(BufferedRecord record, Throwable thrown) {
+        String message = "{}: the transform for {} has failed (attempt {} of {}); trying again";
+        boolean slow = thrown instanceof TransformTimeoutException || record.failedAttempts >= ATTEMPTS_BEFORE_WARNING;
+        if (slow && retryWarnings.allows(message)) {
+            LOG.warn(message, lane, record, record.failedAttempts, settings.maxAttempts, thrown);
+        } else {
+            LOG.debug(message, lane, record, record.failedAttempts, settings.maxAttempts, thrown);
+        }
     }
 
     /**
@@ -254,9 +280,11 @@ final class FailedRecordTracker {
     }
 
     private synchronized void waitForEndOfOutage(BufferedRecord record, Throwable cause, Throwable thrown) {
+        if (loggedOutages.add(cause.getClass())) {
+            LOG.warn("{}: outage, {} cannot be processed now; trying again until it succeeds", lane, record, thrown);
+        }
         if (record.outageAttempts++ == 0 && stoppedByOutage++ == 0) {
             outageSince = System.nanoTime();
-            LOG.warn("{}: outage, {} cannot be processed now; trying again until it succeeds", lane, record, thrown);
             lane.notifyListeners(listener -> listener.onOutageStarted(lane.number, cause));
         }
         record.waitingSince = record.outageAttempts == 1 ? System.nanoTime() : record.waitingSince;
@@ -292,6 +320,7 @@ final class FailedRecordTracker {
     private synchronized void outageWaitEnded(int records) {
         stoppedByOutage -= records;
         if (stoppedByOutage == 0) {
+            loggedOutages.clear();
             Duration duration = Duration.ofNanos(System.nanoTime() - outageSince);
             LOG.info(
                     "{}: no record waits for the end of the outage any more; it started {} ms ago",

@@ -101,7 +101,8 @@ final class InitDiagnosis {
         Collection<Node> nodes = get(brokers, deadline);
         if (nodes == null || nodes.isEmpty()) {
             return new InitDiagnosis(
-                    "No broker answers at bootstrap.servers=" + servers + ". Check the addresses and the network.",
+                    "No broker answers at bootstrap.servers=" + servers
+                            + ". Check the addresses, the network and security.protocol.",
                     false);
         }
         return new InitDiagnosis(

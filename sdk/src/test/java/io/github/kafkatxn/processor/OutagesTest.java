@@ -3,6 +3,9 @@ package io.github.kafkatxn.processor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.mongodb.MongoSocketReadException;
+import com.mongodb.MongoTimeoutException;
+import com.mongodb.ServerAddress;
 import io.github.kafkatxn.internal.client.OutageExceptions;
 import io.github.resilience4j.bulkhead.Bulkhead;
 import io.github.resilience4j.bulkhead.BulkheadFullException;
@@ -38,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import redis.clients.jedis.exceptions.JedisConnectionException;
 
 class OutagesTest {
 
@@ -58,6 +62,9 @@ class OutagesTest {
                 RequestNotPermitted.createRequestNotPermitted(RateLimiter.ofDefaults("bank")),
                 Status.UNAVAILABLE.withDescription("no healthy upstream").asRuntimeException(),
                 Status.DEADLINE_EXCEEDED.asException(),
+                new JedisConnectionException("Failed to connect to localhost:6379."),
+                new MongoTimeoutException("Timed out while waiting for a server"),
+                new MongoSocketReadException("Prematurely reached end of stream", new ServerAddress()),
                 new SQLTransientConnectionException("no connection in the pool"),
                 new SQLException("Connection is closed"),
                 new SQLException("canceling statement due to statement timeout", "57014"),

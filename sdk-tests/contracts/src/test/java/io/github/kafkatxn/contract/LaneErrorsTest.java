@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -89,6 +90,21 @@ class LaneErrorsTest extends ProcessorContract {
         })));
 
         assertThat(reason.message()).contains(topics.in() + "-0 offset 7", "StackOverflowError");
+    }
+
+    @Test
+    void aLinkageErrorOfAnotherThreadStopsTheProcessor() {
+        Topics topics = topics(1);
+        feedUniqueKeys(topics, 0, 1);
+
+        StopReason reason = awaitStop(start(withoutDeadLetters(topics, Protocol.CONSUMER)
+                .on(
+                        topics.input(),
+                        (record, outputs) -> CompletableFuture.failedFuture(new NoClassDefFoundError("Bank"))
+                                .join())));
+
+        assertThat(reason.kind()).isEqualTo(Kind.UNEXPECTED);
+        assertThat(reason.message()).contains(topics.in() + "-0 offset 0", "NoClassDefFoundError");
     }
 
     /** A consumer throws the same exception if the library for a compressed record batch cannot be loaded. */

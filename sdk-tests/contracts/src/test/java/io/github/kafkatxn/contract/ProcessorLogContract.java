@@ -8,6 +8,9 @@ import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import java.net.ConnectException;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -122,6 +125,64 @@ abstract class ProcessorLogContract extends ProcessorContract {
                     .asString()
                     .contains(" WARN ", topics.in() + "-0 offset 0");
             assertThat(log.lines("Connection refused")).as("stack traces").hasSize(1);
+        }
+    }
+
+    @Test
+    void aSecondOutageIsLoggedWhileTheFirstOneLasts() {
+        Topics topics = topics(2);
+        feedUniqueKeys(topics, 0, 1);
+        feedUniqueKeys(topics, 1, 1);
+        try (CapturedLog log = new CapturedLog()) {
+            start(withLongTimeouts(withDefaults(topics)).on(topics.input(), (record, outputs) -> {
+                throw record.partition() == 0 ? new ConnectException("bank") : new SocketTimeoutException("shop");
+            }));
+
+            eventually("both warnings")
+                    .untilAsserted(() -> assertThat(log.lines("outage, ")).hasSize(2));
+        }
+    }
+
+    @Test
+    void aTransformTimeoutIsLoggedEvenIfTheNextAttemptSucceeds() {
+        Topics topics = topics(1);
+        feedUniqueKeys(topics, 0, 1);
+        AtomicInteger attempts = new AtomicInteger();
+        try (CapturedLog log = new CapturedLog()) {
+            start(withLongTimeouts(withDefaults(topics))
+                    .transformTimeout(Duration.ofSeconds(2))
+                    .on(topics.input(), (record, outputs) -> {
+                        if (attempts.incrementAndGet() == 1) {
+                            new CountDownLatch(1).await();
+                        }
+                    }));
+            awaitLagZero(topics);
+
+            assertThat(log.lines(topics.in() + "-0 offset 0"))
+                    .singleElement()
+                    .asString()
+                    .contains("attempt 1 of 3");
+        }
+    }
+
+    @Test
+    void manyFailedAttemptsAreLoggedOnce() {
+        Topics topics = topics(1);
+        feedUniqueKeys(topics, 0, 1);
+        AtomicInteger attempts = new AtomicInteger();
+        try (CapturedLog log = new CapturedLog()) {
+            start(withLongTimeouts(withDefaults(topics)).maxAttempts(100).on(topics.input(), (record, outputs) -> {
+                if (attempts.incrementAndGet() < 7) {
+                    throw new IllegalStateException("unknown currency");
+                }
+            }));
+            awaitLagZero(topics);
+
+            assertThat(log.lines(topics.in() + "-0 offset 0"))
+                    .singleElement()
+                    .asString()
+                    .contains("attempt 5 of 100");
+            assertThat(log.lines(EXCEPTION)).hasSize(1);
         }
     }
 }

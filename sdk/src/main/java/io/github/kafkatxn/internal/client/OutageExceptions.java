@@ -44,17 +44,26 @@ public final class OutageExceptions {
                     + "|jakarta\\.ws\\.rs\\.ServiceUnavailableException");
 
     /**
-     * The exceptions of Netty, which Spring's WebClient uses, for a broken connection or a timeout. Also those of
-     * Resilience4j for a call that it has not made.
+     * The exceptions of other libraries for a broken connection, a timeout, or a call that they have not made. They do
+     * not always have a cause. Their subclasses count too.
      */
-    private static final Set<String> NETTY_AND_RESILIENCE4J = Set.of(
+    private static final Set<String> OTHER_LIBRARIES = Set.of(
             "io.netty.handler.timeout.ReadTimeoutException",
             "io.netty.handler.timeout.WriteTimeoutException",
             "io.netty.channel.unix.Errors$NativeIoException",
             "reactor.netty.http.client.PrematureCloseException",
             "io.github.resilience4j.circuitbreaker.CallNotPermittedException",
             "io.github.resilience4j.bulkhead.BulkheadFullException",
-            "io.github.resilience4j.ratelimiter.RequestNotPermitted");
+            "io.github.resilience4j.ratelimiter.RequestNotPermitted",
+            "redis.clients.jedis.exceptions.JedisConnectionException",
+            "io.lettuce.core.RedisConnectionException",
+            "io.lettuce.core.RedisCommandTimeoutException",
+            "com.mongodb.MongoTimeoutException",
+            "com.mongodb.MongoSocketException",
+            "com.mongodb.MongoNotPrimaryException",
+            "com.mongodb.MongoNodeIsRecoveringException",
+            "com.datastax.oss.driver.api.core.AllNodesFailedException",
+            "com.datastax.oss.driver.api.core.DriverTimeoutException");
 
     /** Apache's client throws these for an error status, an invalid URL or a redirect loop. */
     private static final Set<String> HTTP_RECORD_ERRORS = Set.of("HttpResponseException", "ClientProtocolException");
@@ -89,7 +98,7 @@ public final class OutageExceptions {
                 || isSchemaRegistryOutage(exception)
                 || HTTP_STATUSES.matcher(exception.getClass().getName()).matches()
                 || isGrpcOutage(exception)
-                || NETTY_AND_RESILIENCE4J.contains(exception.getClass().getName())
+                || isInstance(exception, OTHER_LIBRARIES)
                 || isSpringDataOutage(exception)
                 || isHibernateTimeout(exception)
                 || (exception instanceof IOException && isHttpClientOutage(exception))
@@ -133,9 +142,12 @@ public final class OutageExceptions {
 
     /** For SQL, the state decides, because Spring also uses these classes for some errors that a record causes. */
     private static boolean isSpringDataOutage(Throwable exception) {
+        return isInstance(exception, SPRING_DATA) && Causes.of(exception).noneMatch(SQLException.class::isInstance);
+    }
+
+    private static boolean isInstance(Throwable exception, Set<String> classNames) {
         return Stream.<Class<?>>iterate(exception.getClass(), Objects::nonNull, Class::getSuperclass)
-                        .anyMatch(type -> SPRING_DATA.contains(type.getName()))
-                && Causes.of(exception).noneMatch(SQLException.class::isInstance);
+                .anyMatch(type -> classNames.contains(type.getName()));
     }
 
     /** A gRPC exception starts its message with the status code. */
