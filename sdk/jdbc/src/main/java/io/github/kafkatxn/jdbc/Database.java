@@ -30,7 +30,7 @@ public final class Database {
 
     /**
      * {@return the database of a data source} Does not connect. With the Spring Boot starter, the transaction manager
-     * of this data source runs the transactions.
+     * of this data source runs the transactions of a {@link JdbcTransform}.
      *
      * @param dataSource should be a connection pool, because each transaction takes a connection and closes it
      */
@@ -103,7 +103,16 @@ public final class Database {
     }
 
     <T> T inTransaction(Sql.SqlFunction<Sql, T> work) throws SQLException {
-        try (JdbcTransaction transaction = begin()) {
+        return commit(begin(), work);
+    }
+
+    /** Bypasses the transaction manager of a framework, which may close before the relay. */
+    <T> T inPlainTransaction(Sql.SqlFunction<Sql, T> work) throws SQLException {
+        return commit(new ConnectionTransaction(dataSource), work);
+    }
+
+    private <T> T commit(JdbcTransaction transaction, Sql.SqlFunction<Sql, T> work) throws SQLException {
+        try (transaction) {
             T result = work.apply(new Sql(transaction.connection(), tablePrefix));
             transaction.commit();
             return result;
@@ -118,10 +127,10 @@ public final class Database {
     }
 
     String missingTableMessage(String action, Exception cause) {
-        return "Could not " + action + ". Create the tables " + tablePrefix + "* with Database.createTables()"
-                + " (Spring Boot: kafka-txn.jdbc.create-tables=true),"
-                + " and allow SELECT, INSERT, UPDATE and DELETE on them."
-                + " If they exist in another schema, add it to the table prefix, as in public.kafka_txn_."
+        return "Could not " + action + ". If the tables " + tablePrefix + "* exist in another schema, add it to the"
+                + " table prefix, as in public.kafka_txn_. Otherwise create them with Database.createTables()"
+                + " (Spring Boot: kafka-txn.jdbc.create-tables=true)."
+                + " Allow SELECT, INSERT, UPDATE and DELETE on them."
                 + " kafka-txn.jdbc.table-prefix applies to a JdbcTransform only if you pass it the Database bean."
                 + " The database says: "
                 + cause.getMessage();

@@ -127,9 +127,9 @@ public final class Outbox implements AutoCloseable {
 
     /**
      * Stops the relay, and waits at most 10 seconds. An active relay first sends the waiting records, for up to 4
-     * seconds. If this relay is not active, records wait, and the active relay has closed, this relay takes over and
-     * sends them. It also does so if the active relay has made no progress since this outbox started, but at the
-     * earliest 2 seconds after that start. Another instance or the next start sends the remaining records.
+     * seconds. Another relay does the same if the active one has closed. It also does so if the active relay has made
+     * no progress since this outbox started, at the earliest 2 seconds after that start. Another instance or the next
+     * start sends the remaining records.
      */
     @Override
     public void close() {
@@ -146,10 +146,14 @@ public final class Outbox implements AutoCloseable {
 
         private Builder(Database database, String bootstrapServers, String name) {
             this.database = Objects.requireNonNull(database, "database");
-            Topic<?, ?> positions = Topic.of(name, Serdes::String, Serdes::String);
+            try {
+                Topic.of(name, Serdes::String, Serdes::String);
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException("the name of the outbox is also a topic name: " + e.getMessage(), e);
+            }
             this.producer = ProducerSettings.builder()
                     .bootstrapServers(bootstrapServers)
-                    .transactionalId(positions.name());
+                    .transactionalId(name);
         }
 
         /**

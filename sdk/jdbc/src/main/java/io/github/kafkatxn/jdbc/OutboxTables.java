@@ -49,7 +49,7 @@ final class OutboxTables {
     }
 
     RelayRow relayRow() throws SQLException {
-        List<RelayRow> rows = database.inTransaction(sql -> sql.query("SELECT * FROM #relay", this::relayRow));
+        List<RelayRow> rows = database.inPlainTransaction(sql -> sql.query("SELECT * FROM #relay", this::relayRow));
         if (rows.isEmpty()) {
             createRelayRow();
             return relayRow();
@@ -65,12 +65,12 @@ final class OutboxTables {
     private void createRelayRow() throws SQLException {
         try {
             // The random part separates outboxes that have the same name but different databases.
-            database.inTransaction(sql -> sql.update(
+            database.inPlainTransaction(sql -> sql.update(
                     "INSERT INTO #relay (id, transactional_id, heartbeat) VALUES (1, ?, 0)",
                     name + "/" + UUID.randomUUID()));
         } catch (SQLException e) {
             // Another relay may have inserted the row at the same time.
-            if (database.inTransaction(sql -> sql.query("SELECT 1 FROM #relay", row -> true))
+            if (database.inPlainTransaction(sql -> sql.query("SELECT 1 FROM #relay", row -> true))
                     .isEmpty()) {
                 throw e;
             }
@@ -92,22 +92,22 @@ final class OutboxTables {
     /** Makes this relay the active one. Returns false if the row has changed meanwhile. */
     boolean takeOver(RelayRow seen) throws SQLException {
         String update = "UPDATE #relay SET owner_id = ?, heartbeat = heartbeat + 1 WHERE heartbeat = ?";
-        return database.inTransaction(sql -> sql.update(update, owner, seen.heartbeat())) == 1;
+        return database.inPlainTransaction(sql -> sql.update(update, owner, seen.heartbeat())) == 1;
     }
 
     void heartbeat() throws SQLException {
-        database.inTransaction(sql -> updateAsOwner(sql, "", owner));
+        database.inPlainTransaction(sql -> updateAsOwner(sql, "", owner));
     }
 
     void release() throws SQLException {
-        database.inTransaction(sql -> updateAsOwner(sql, ", owner_id = NULL", owner));
+        database.inPlainTransaction(sql -> updateAsOwner(sql, ", owner_id = NULL", owner));
     }
 
     /**
      * {@return the oldest records by their ids} Reads the sizes first, because drivers load a whole result into memory.
      */
     SortedMap<Long, ProducerRecord<byte[], byte[]>> oldest(int limit) throws SQLException {
-        return database.inTransaction(sql -> {
+        return database.inPlainTransaction(sql -> {
             List<Long> ids = new ArrayList<>();
             long bytes = 0;
             String sizes = "SELECT id, OCTET_LENGTH(content) FROM #outbox ORDER BY id LIMIT ?";
@@ -130,7 +130,8 @@ final class OutboxTables {
 
     Optional<Long> oldestId() throws SQLException {
         return database
-                .inTransaction(sql -> sql.query("SELECT id FROM #outbox ORDER BY id LIMIT 1", row -> row.getLong(1)))
+                .inPlainTransaction(
+                        sql -> sql.query("SELECT id FROM #outbox ORDER BY id LIMIT 1", row -> row.getLong(1)))
                 .stream()
                 .findFirst();
     }
@@ -138,7 +139,7 @@ final class OutboxTables {
     /** Stores which rows the next Kafka transaction contains. */
     OutboxBatch beginBatch(Collection<Long> ids, long offset) throws SQLException {
         OutboxBatch batch = new OutboxBatch(UUID.randomUUID().toString(), list(ids), offset);
-        database.inTransaction(sql -> {
+        database.inPlainTransaction(sql -> {
             sql.requireDurableCommit();
             return updateAsOwner(
                     sql, ", batch_id = ?, batch_rows = ?, batch_offset = ?", batch.id(), batch.rows(), offset, owner);
@@ -148,7 +149,7 @@ final class OutboxTables {
 
     /** Deletes the rows of a batch if it is committed in Kafka. Otherwise they become part of the next batch. */
     void endBatch(OutboxBatch batch, boolean committed) throws SQLException {
-        database.inTransaction(sql -> {
+        database.inPlainTransaction(sql -> {
             updateAsOwner(sql, ", batch_id = NULL, batch_rows = NULL, batch_offset = NULL", owner);
             return committed ? sql.update(delete(sql, batch.rows())) : 0;
         });

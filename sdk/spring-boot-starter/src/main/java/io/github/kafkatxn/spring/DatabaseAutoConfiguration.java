@@ -43,6 +43,7 @@ import org.springframework.core.Ordered;
 public final class DatabaseAutoConfiguration {
     private static final String REGISTRATION = "kafkaTxnManagedDataSources";
     private static final String OUTBOX = "kafkaTxnOutbox";
+    private static final String TEMPLATE = "kafkaTxnOutboxTemplate";
     private static final String OUTBOX_NAME = "kafka-txn.outbox.name";
 
     /** Spring does not return a bean during its shutdown, but a bean may still send records then. */
@@ -88,7 +89,13 @@ public final class DatabaseAutoConfiguration {
     @Bean(OUTBOX)
     @Lazy(false)
     @ConditionalOnProperty(OUTBOX_NAME)
-    Outbox kafkaTxnOutbox(KafkaTxnProperties properties, Database database, ClientProperties clients) {
+    Outbox kafkaTxnOutbox(
+            KafkaTxnProperties properties,
+            Database database,
+            ClientProperties clients,
+            ConfigurableListableBeanFactory beans) {
+        // So Spring closes each bean that has a template before the outbox, even if it has created that bean earlier.
+        beans.registerDependentBean(OUTBOX, TEMPLATE);
         KafkaTxnProperties.Outbox outbox = properties.outbox();
         Map<String, Object> producer =
                 clients.producerWithoutPartitioner("outbox", "kafka-txn.outbox", outbox.producerProperties());
@@ -106,11 +113,8 @@ public final class DatabaseAutoConfiguration {
         return created;
     }
 
-    /**
-     * Each bean receives its own template, and Spring creates the outbox before that bean. So the tables exist when the
-     * bean starts, and the relay still runs when it stops.
-     */
-    @Bean
+    /** Each bean receives its own template, so that Spring can create the outbox and its tables before that bean. */
+    @Bean(TEMPLATE)
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)
     OutboxTemplate kafkaTxnOutboxTemplate(
             KafkaTxnProperties properties,

@@ -137,7 +137,7 @@ final class SpringTransaction implements JdbcTransaction {
             throw new IllegalStateException("A @Transactional method has failed, and Spring has marked the transaction"
                     + " as rollback-only, but the processor has not received the exception. If the method has a retry"
                     + " annotation, remove it: the processor repeats the record. If your code catches the exception,"
-                    + " list it in noRollbackFor");
+                    + " and the method throws it before it changes data, list it in noRollbackFor");
         }
     }
 

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -54,6 +55,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.TransactionOperations;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -245,6 +247,46 @@ class JpaTest {
 
         @Override
         public void setLoadTimeWeaver(LoadTimeWeaver weaver) {}
+    }
+
+    @Test
+    void aBeanThatSpringCreatesBeforeJpaMaySendWhileItCloses(ReferenceCluster kafka) {
+        application(kafka)
+                .withUserConfiguration(ClosingFilter.class)
+                .withPropertyValues("kafka-txn.outbox.name=outbox", "kafka-txn.outbox.poll-interval=1s")
+                .run(context ->
+                        context.getBean(ClosingFilter.class).transaction = context.getBean(TransactionTemplate.class));
+
+        assertThat(kafka.records("orders")).extracting(TopicRecord::value).containsExactly("last");
+    }
+
+    static class ClosingFilter extends Filter implements DisposableBean {
+        private final OutboxTemplate outbox;
+        TransactionOperations transaction = TransactionOperations.withoutTransaction();
+
+        ClosingFilter(OutboxTemplate outbox) {
+            super(outbox);
+            this.outbox = outbox;
+        }
+
+        @Override
+        public void destroy() {
+            transaction.executeWithoutResult(status -> outbox.send(ORDERS, "k", "last"));
+        }
+    }
+
+    /** For example, a Hibernate interceptor injects the template. Spring then closes JPA before the outbox. */
+    @Test
+    void theRelaySendsItsLastRecordsAfterJpaHasClosed(ReferenceCluster kafka) {
+        application(kafka)
+                .withPropertyValues("kafka-txn.outbox.name=outbox", "kafka-txn.outbox.poll-interval=1s")
+                .run(context -> {
+                    context.getBeanFactory().registerDependentBean("kafkaTxnOutboxTemplate", "entityManagerFactory");
+                    storeReceipt(
+                            context.getBean(EntityManagerFactory.class), context.getBean(JpaTransactionManager.class));
+                });
+
+        assertThat(kafka.records("orders")).extracting(TopicRecord::value).containsExactly("receipt");
     }
 
     @Test
