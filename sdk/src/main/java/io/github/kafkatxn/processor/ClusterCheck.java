@@ -160,7 +160,7 @@ final class ClusterCheck {
                     entry,
                     DELIVERY_LIMIT,
                     String.valueOf(settings.maxDeliveries),
-                    "loses a failing record if the processor stops during its last delivery,",
+                    "can drop a failing record during a stop, unless you decrease maxDeliveries,",
                     String.valueOf(settings.maxDeliveries + 1));
             warnIf(
                     entry,

@@ -9,11 +9,14 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,7 +36,7 @@ final class FailedRecordTracker {
     private static final Duration FIRST_OUTAGE_RETRY = Duration.ofMillis(50);
     private static final Duration LONGEST_OUTAGE_RETRY = Duration.ofSeconds(2);
 
-    /** With the default of maxAttempts, the warning about the dead letter comes first. */
+    /** Above the default of maxAttempts, so that a record that becomes a dead letter causes only one warning. */
     private static final int ATTEMPTS_BEFORE_WARNING = 5;
 
     private final Lane lane;
@@ -90,20 +93,11 @@ final class FailedRecordTracker {
             waitForEndOfOutage(record, outage, thrown);
             return false;
         }
-        Throwable misconfigured = Causes.find(
-                thrown,
-                e -> e instanceof SerdeException
-                        || (!rejected
-                                && (e instanceof AuthenticationException || e instanceof AuthorizationException)));
-        if (misconfigured != null) {
-            lane.stop(StopReason.of(
-                    Kind.CONFIGURATION,
-                    StopReason.withoutPeriod(misconfigured.getMessage())
-                            + (misconfigured instanceof SerdeException
-                                    ? ". Correct the serde, or the properties of the consumers and producers"
-                                    : ". Correct the credentials or the permissions of the serde or the transform. Input: "
-                                            + record),
-                    thrown));
+        Optional<String> misconfigured = Causes.of(thrown)
+                .flatMap(cause -> Stream.ofNullable(configurationProblem(cause, rejected, record)))
+                .findFirst();
+        if (misconfigured.isPresent()) {
+            lane.stop(StopReason.of(Kind.CONFIGURATION, misconfigured.get(), thrown));
             return false;
         }
         // For example, Future.get() wraps the Error of a broken deployment, which would fail every record.
@@ -123,6 +117,23 @@ final class FailedRecordTracker {
             return false;
         }
         return giveUp(record, thrown);
+    }
+
+    /** {@return what a person must change, if this exception would fail every record; otherwise null} */
+    private static @Nullable String configurationProblem(Throwable cause, boolean rejected, BufferedRecord record) {
+        String message = StopReason.withoutPeriod(cause.getMessage());
+        if (cause instanceof SerdeException) {
+            return message + ". Correct the serde, or the properties of the consumers and producers";
+        } else if (rejected) {
+            return null;
+        } else if (cause instanceof AuthenticationException || cause instanceof AuthorizationException) {
+            return message + ". Correct the credentials or the permissions of the serde or the transform. Input: "
+                    + record;
+        }
+        // Spring looks for the transaction manager only at the first call of a @Transactional method.
+        return cause.getClass().getName().equals("org.springframework.beans.factory.NoUniqueBeanDefinitionException")
+                ? message + ". Mark the bean that the transform needs as @Primary. Input: " + record
+                : null;
     }
 
     /** Warns if the record delays its partition for a noticeable time. */

@@ -96,7 +96,8 @@ abstract class ProcessorUsageContract extends ProcessorContract {
                 .withCauseInstanceOf(IllegalStateException.class);
         StopReason reason = awaitStop(processor);
         assertThat(reason.kind()).isEqualTo(Kind.UNEXPECTED);
-        assertThat(reason.message()).contains("Outputs was used by thread", "offset 9");
+        assertThat(reason.message())
+                .contains("Outputs was used by thread", "offset 9", "committed without their outputs");
         feed(topics, 0, 10);
         start(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
         assertExactlyOnce(topics);

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -31,6 +32,7 @@ import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** With any wrapper and any number of data sources, a repeated record is booked once, or the processor stops. */
@@ -90,6 +92,16 @@ class DataSourcesTest {
     void aTransformWithAnUnmanagedWrapperStopsBeforeItBooks(String kind) {
         assertStops(booksWith(first, wrap(kind), first), "No transaction manager of Spring manages");
         assertThat(bookings(first)).isZero();
+    }
+
+    /** Spring looks for the manager of a {@code @Transactional} method in this way. */
+    @Test
+    void twoTransactionManagersWithoutAPrimaryOneStopTheProcessor() {
+        var beans = new DefaultListableBeanFactory();
+        beans.registerSingleton("database", new JdbcTransactionManager(first));
+        beans.registerSingleton("other", new JdbcTransactionManager(second));
+
+        assertStops(failsOnceAfter(first, first, () -> beans.getBean(TransactionManager.class)), "as @Primary");
     }
 
     @Test
