@@ -56,6 +56,17 @@ groups:
         annotations:
           summary: The processor {{ $labels.processor }} on {{ $labels.instance }} has written dead letters.
           description: Their headers name the reason. Fix it, and send the records back.
+      - alert: KafkaTxnPositionReset
+        # A reset often happens right after the start, before the first scrape.
+        expr: >-
+          increase(kafka_txn_position_resets_partitions_total[10m]) > 0
+          or (kafka_txn_position_resets_partitions_total > 0
+          unless kafka_txn_position_resets_partitions_total offset 10m)
+        labels:
+          severity: critical
+        annotations:
+          summary: The processor {{ $labels.processor }} on {{ $labels.instance }} may have missed records.
+          description: An offset of its group no longer existed. The log names the partition and the offsets.
       - alert: KafkaTxnCommitsInDoubt
         expr: increase(kafka_txn_in_doubt_transactions_total[10m]) > 0
         labels:

@@ -32,7 +32,9 @@ public final class RowWorkers {
                 .deadLetterTopic(args[3])
                 .atLeastOnce()
                 .build()) {
-            processor.run();
+            if (!processor.run().isRequested()) {
+                System.exit(1);
+            }
         }
     }
 }

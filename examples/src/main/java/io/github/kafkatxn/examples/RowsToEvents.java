@@ -65,7 +65,9 @@ public final class RowsToEvents implements RecordTransform<String, String> {
                 .on(rows, new RowsToEvents(columns, events))
                 .deadLetterTopic(args[3])
                 .build()) {
-            processor.run();
+            if (!processor.run().isRequested()) {
+                System.exit(1);
+            }
         }
     }
 }

@@ -3,11 +3,15 @@ package io.github.kafkatxn.examples;
 import io.github.kafkatxn.apache.ApacheKafka;
 import io.github.kafkatxn.metrics.TransactionMetrics;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.RecordTransform;
 import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.serialization.Serdes;
 
 /** The Java code of the README and the guides. {@link ReadmeTest} compares it with them. */
@@ -40,6 +44,17 @@ final class ReadmeCode {
                 .build()) {
             processor.run();
         }
+    }
+
+    static void batches(ProcessorBuilder<?> builder) {
+        builder.onBatch(ORDERS, (orders, outputs) -> {
+            Map<String, String> prices = loadPrices(orders);
+            orders.forEach(order -> outputs.send(PAYMENTS, order.key(), prices.get(order.value())));
+        });
+    }
+
+    private static Map<String, String> loadPrices(List<ConsumerRecord<String, String>> orders) {
+        return Map.of(orders.get(0).value(), "100 EUR");
     }
 
     static void shareGroup() {

@@ -87,11 +87,16 @@ public final class Bank {
         try (var connection = dataSource.getConnection();
                 var insert = connection.prepareStatement("INSERT INTO requests VALUES (?) ON CONFLICT DO NOTHING")) {
             connection.setAutoCommit(false);
-            insert.setString(1, id);
-            if (insert.executeUpdate() == 1) {
-                outbox.send(connection, TRANSFERS, id, transfer);
+            try {
+                insert.setString(1, id);
+                if (insert.executeUpdate() == 1) {
+                    outbox.send(connection, TRANSFERS, id, transfer);
+                }
+                connection.commit();
+            } catch (SQLException | RuntimeException e) {
+                connection.rollback();
+                throw e;
             }
-            connection.commit();
         }
     }
 }

@@ -30,7 +30,8 @@ import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.stereotype.Component;
 
 /**
- * Lists dead letters, and sends them back to the topic of the orders. Each call handles at most 100 of them.
+ * Lists dead letters, and sends them back to the topic of the orders. Each call handles at most 100 of them. If another
+ * group reads the orders, use a separate retry topic, or that group processes them twice.
  *
  * <p>The offsets of a consumer group mark the dead letters that were sent back. One transaction contains the records
  * and these offsets, so no dead letter is sent back twice. If a call fails, repeat it.
