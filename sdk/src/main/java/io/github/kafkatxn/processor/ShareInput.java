@@ -72,8 +72,8 @@ final class ShareInput implements Input {
     private static final double RELEASE_AFTER = 0.75;
 
     private static final String REASONS =
-            " times, and no member has finished it. The record may have crashed these members,"
-                    + " or they were restarted, or they could not renew its lock";
+            " times, and no member has acknowledged it. The record may have crashed these members,"
+                    + " or they were restarted, lost their connection, or could not renew its lock";
 
     /** Errors that mean that this member no longer holds the acquisition lock of a record. */
     private static final Set<Class<?>> LOST = Set.of(
@@ -274,7 +274,9 @@ final class ShareInput implements Input {
                             error.cause().toString()));
             for (ConsumerRecord<byte[], byte[]> record : consumer.poll(SHORT_TIMEOUT)) {
                 BufferedRecord known = before.get(RecordId.of(record));
-                if (known != null) {
+                // The client returns the same object for a renewed lock. Another object with this offset is a new
+                // delivery, or belongs to a new topic with the same name.
+                if (known != null && known.input == record) {
                     acquired.put(RecordId.of(record), known);
                 } else {
                     admit(record, ready);
@@ -291,7 +293,7 @@ final class ShareInput implements Input {
         }
         lane.transforms.add(ready);
         lockedSince = start;
-        before.keySet().removeAll(acquired.keySet());
+        before.entrySet().removeAll(acquired.entrySet());
         drop(before.values());
     }
 

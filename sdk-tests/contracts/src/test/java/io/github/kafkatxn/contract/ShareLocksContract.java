@@ -5,6 +5,7 @@ import static io.github.kafkatxn.contract.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.Processor;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +34,7 @@ abstract class ShareLocksContract extends ShareContract {
     }
 
     /** Waits until the group has acknowledged all records of the input. */
-    private void awaitShareLagZero(Topics topics) {
+    void awaitShareLagZero(Topics topics) {
         eventually("share lag of zero").until(() -> {
             SharePartitionOffsetInfo offset = get(probe().admin()
                             .listShareGroupOffsets(Map.of(topics.group(), new ListShareGroupOffsetsSpec()))
@@ -105,6 +106,30 @@ abstract class ShareLocksContract extends ShareContract {
         } else {
             assertNoneLost(topics);
         }
+    }
+
+    /** The new record has the offset of the old one, and arrives before the lane first renews the lock. */
+    @Test
+    void aRecordOfARecreatedTopicIsNotTakenForAWaitingOne() {
+        Topics topics = topics(1);
+        configureGroup(topics, Duration.ofSeconds(15));
+        append(topics, 0, List.of("old"));
+        CountDownLatch waiting = new CountDownLatch(1);
+        start(settings(topics).on(topics.input(), (record, outputs) -> {
+            if (record.value().equals("old")) {
+                waiting.countDown();
+                throw new ConnectException("Connection refused");
+            }
+            outputs.send(topics.output(), record.key(), record.value());
+        }));
+        eventually("the outage").until(() -> waiting.getCount() == 0);
+
+        probe().deleteTopic(topics.in());
+        probe().createTopic(topics.in(), 1);
+        append(topics, 0, List.of("new"));
+
+        eventually("the output")
+                .until(() -> probe().committedValues(topics.out()).equals(List.of("new")));
     }
 
     /** The first record is slow, so the others are delivered several times, but not transformed. */

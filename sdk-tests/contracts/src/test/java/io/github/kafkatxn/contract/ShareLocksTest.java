@@ -1,10 +1,16 @@
 package io.github.kafkatxn.contract;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
+import java.net.ConnectException;
+import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
 
 class ShareLocksTest {
 
@@ -22,6 +28,27 @@ class ShareLocksTest {
         @Override
         boolean canRenewLocks() {
             return true;
+        }
+
+        /** Each lost connection adds a delivery. The broker would drop the record after the fifth one. */
+        @Test
+        void aWaitingRecordBecomesADeadLetterIfEachRenewalLosesTheConnection() {
+            Topics topics = shareTopics(1);
+            configureGroup(topics, Duration.ofSeconds(9));
+            feed(topics, 0, 1);
+            FaultRule lost = target.cluster()
+                    .faults()
+                    .on(ApiKey.SHARE_ACKNOWLEDGE)
+                    .everyTime()
+                    .closeBeforeHandling();
+
+            start(settings(topics).on(topics.input(), (record, outputs) -> {
+                throw new ConnectException("Connection refused");
+            }));
+            awaitShareLagZero(topics);
+            lost.remove();
+
+            assertThat(probe().committedValues(topics.deadLetters())).containsExactlyElementsOf(topics.fed());
         }
     }
 
