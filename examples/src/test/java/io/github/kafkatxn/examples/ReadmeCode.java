@@ -11,6 +11,7 @@ import io.github.kafkatxn.processor.Topic;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.serialization.Serdes;
 
@@ -49,7 +50,9 @@ final class ReadmeCode {
     static void batches(ProcessorBuilder<?> builder) {
         builder.onBatch(ORDERS, (orders, outputs) -> {
             Map<String, String> prices = loadPrices(orders);
-            orders.forEach(order -> outputs.send(PAYMENTS, order.key(), prices.get(order.value())));
+            for (var order : orders) {
+                outputs.send(PAYMENTS, order.key(), Objects.requireNonNull(prices.get(order.value()), "no price"));
+            }
         });
     }
 

@@ -160,8 +160,8 @@ final class ClusterCheck {
                     entry,
                     DELIVERY_LIMIT,
                     String.valueOf(settings.maxDeliveries),
-                    "can drop a failing record during a stop, unless you decrease maxDeliveries,",
-                    String.valueOf(settings.maxDeliveries + 1));
+                    "can drop a failing record during a stop",
+                    settings.maxDeliveries < 10 ? "10" : settings.maxDeliveries + 1 + ", or decrease maxDeliveries");
             warnIf(
                     entry,
                     "share.isolation.level",

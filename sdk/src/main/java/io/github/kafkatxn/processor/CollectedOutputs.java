@@ -129,11 +129,10 @@ final class CollectedOutputs implements Outputs {
     }
 
     private RuntimeException afterReturn() {
-        IllegalStateException exception = new IllegalStateException(
-                "Record not sent: Outputs was used by thread "
-                        + Thread.currentThread().getName() + " after the transform for " + input + " had returned."
-                        + " This record and others may be committed without their outputs, so the next start does not repeat"
-                        + " them. Check which outputs are missing. Call send on the thread of the transform, before it returns");
+        IllegalStateException exception = new IllegalStateException("Record not sent: Outputs was used by thread "
+                + Thread.currentThread().getName() + " after the transform for " + input + " had returned."
+                + " Input records may be committed without their outputs, and the next start does not repeat them."
+                + " Check which outputs are missing. Call send on the thread of the transform, before it returns");
         worker.lane.stop(StopReason.unexpected("a transform", exception));
         return exception;
     }

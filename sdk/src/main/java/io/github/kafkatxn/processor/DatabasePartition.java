@@ -122,7 +122,8 @@ final class DatabasePartition {
                 transaction,
                 position,
                 offset,
-                "The offsets of the group were reset or have expired",
+                "The offsets of the group were reset or have expired. Or Kafka has lost records: then the records at"
+                        + " these offsets are new, and need the second command below",
                 "continue after the applied records",
                 "apply them and send their outputs a second time");
     }

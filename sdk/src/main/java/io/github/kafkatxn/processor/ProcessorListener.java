@@ -119,7 +119,7 @@ public interface ProcessorListener {
 
     /**
      * Records cannot be processed, because another system is unavailable, an output topic does not exist, or no broker
-     * describes it. The lane tries these records again until it succeeds.
+     * describes it. The lane retries these records until they succeed or the processor stops.
      *
      * @param lane number of the lane
      * @param cause the first exception

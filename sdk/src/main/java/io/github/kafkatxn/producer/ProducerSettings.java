@@ -29,9 +29,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code retry.backoff.ms=2}: after a commit, a broker answers {@code CONCURRENT_TRANSACTIONS} until it has
  *       finished the transaction, which usually takes a millisecond or two. The wait doubles with each further retry:
  *       up to {@code retry.backoff.max.ms} for records, and up to 100 ms for requests to a coordinator.
- *   <li>{@code transaction.timeout.ms=40000}: this is shorter than the session timeout of a consumer (45 s). So the
- *       broker aborts the transaction of a stuck instance at about the time when another instance takes over its
- *       partitions.
+ *   <li>{@code transaction.timeout.ms=40000}: the broker aborts the transaction of a stuck instance at about the time
+ *       when the session of its consumer expires (45 s).
  *   <li>{@code delivery.timeout.ms}: three quarters of the transaction timeout, at most 30 s. So a record fails before
  *       the broker aborts the transaction.
  *   <li>{@code request.timeout.ms}: half of {@code delivery.timeout.ms}, at most 15 s.

@@ -6,11 +6,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.LocalTime;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.clients.admin.Admin;
@@ -178,7 +180,7 @@ final class Soak {
 
     private void inject(String name, SoakInput input) throws Exception {
         groups.forEach(group -> group.check.takeLongestWait());
-        faults().get(name).happen();
+        Objects.requireNonNull(faults().get(name)).happen();
         Thread.sleep(CALM.toMillis());
         Duration wait = groups.stream()
                 .map(group -> group.check.takeLongestWait())
@@ -187,7 +189,7 @@ final class Soak {
         waits.computeIfAbsent(name, key -> new ArrayList<>()).add(wait);
         System.out.printf(
                 "%tT %,11d records written, outputs of the groups %,d and %,d; %s: longest wait %.1f s%n",
-                LocalTime.now(),
+                LocalTime.now(ZoneId.systemDefault()),
                 input.sent(),
                 groups.get(0).check.seen(),
                 groups.get(1).check.seen(),

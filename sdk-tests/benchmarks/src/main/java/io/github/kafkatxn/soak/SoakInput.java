@@ -39,12 +39,12 @@ final class SoakInput implements Runnable {
                 "max.block.ms",
                 HOUR_MILLIS);
         try (var producer = new KafkaProducer<>(properties, new StringSerializer(), new IntegerSerializer())) {
-            while (sent < records) {
-                int tick = Math.min(records - sent, recordsPerSecond * TICK_MILLIS / 1000);
-                for (int i = 0; i < tick; i++) {
-                    send(producer, new SoakRecord(sent + i));
+            for (int next = 0; next < records; ) {
+                int end = Math.min(records, next + recordsPerSecond * TICK_MILLIS / 1000);
+                while (next < end) {
+                    send(producer, new SoakRecord(next++));
                 }
-                sent += tick;
+                sent = next;
                 Thread.sleep(TICK_MILLIS);
             }
         } catch (InterruptedException e) {

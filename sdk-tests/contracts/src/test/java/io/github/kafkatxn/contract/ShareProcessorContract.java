@@ -291,7 +291,7 @@ abstract class ShareProcessorContract extends ShareContract {
             startShare(topics, settings(topics).maxDeliveries(5), topics.copy());
             assertAllDone(topics);
 
-            assertThat(log.lines("--group " + topics.group() + " --add-config share.delivery.count.limit=6"))
+            assertThat(log.lines("--group " + topics.group() + " --add-config share.delivery.count.limit=10"))
                     .hasSize(1);
         }
     }

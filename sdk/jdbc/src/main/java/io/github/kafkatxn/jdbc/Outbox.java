@@ -126,10 +126,9 @@ public final class Outbox implements AutoCloseable {
     }
 
     /**
-     * Stops the relay, and waits at most 10 seconds. An active relay first sends the waiting records, for up to 4
-     * seconds. Another relay does the same if the active one has closed. It also does so if the active relay has made
-     * no progress since this outbox started, at the earliest 2 seconds after that start. Another instance or the next
-     * start sends the remaining records.
+     * Stops the relay, and waits at most 10 seconds. First sends the waiting records for up to 4 seconds, unless
+     * another relay is active. A relay that has made no progress since this outbox started counts as inactive, from 2
+     * seconds after that start. Another instance or the next start sends the remaining records.
      */
     @Override
     public void close() {
@@ -149,7 +148,8 @@ public final class Outbox implements AutoCloseable {
             try {
                 Topic.of(name, Serdes::String, Serdes::String);
             } catch (IllegalArgumentException e) {
-                throw new IllegalArgumentException("the name of the outbox is also a topic name: " + e.getMessage(), e);
+                throw new IllegalArgumentException(
+                        "the name of the outbox must be a valid topic name: " + e.getMessage(), e);
             }
             this.producer = ProducerSettings.builder()
                     .bootstrapServers(bootstrapServers)

@@ -101,6 +101,13 @@ final class OutboxRelay {
         boolean seenAlive = false;
         do {
             RelayRow row = tables.relayRow();
+            if (heartbeat < 0 && failures == 0 && !row.free()) {
+                LOG.info(
+                        "{}: another relay is active, or its process has ended without close(). This relay takes over"
+                                + " after takeoverAfter={} without progress",
+                        name,
+                        takeoverAfter);
+            }
             if (row.heartbeat() != heartbeat) {
                 seenAlive = heartbeat >= 0;
                 heartbeat = row.heartbeat();
