@@ -35,6 +35,7 @@ final class PendingBatch {
 
     final List<ProducerRecord<byte[], byte[]>> records;
     final Deadline deadline;
+    private final long created = System.nanoTime();
 
     /** Why the last attempt was not committed, or why no producer is ready. */
     private @Nullable TxnError lastFailure;
@@ -55,6 +56,16 @@ final class PendingBatch {
         this.records = records;
         this.deadline = deadline;
         this.lastFailure = lastFailure;
+    }
+
+    /**
+     * {@return whether more than half of the timeout has passed, and the rest may be too short for a transaction}
+     *
+     * @param usual how long a transaction usually takes
+     */
+    boolean hasWaitedTooLong(Duration usual) {
+        Duration remaining = deadline.remaining();
+        return remaining.compareTo(usual.multipliedBy(2)) < 0 && remaining.toNanos() < System.nanoTime() - created;
     }
 
     /**

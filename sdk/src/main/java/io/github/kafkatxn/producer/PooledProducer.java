@@ -40,11 +40,11 @@ final class PooledProducer extends Thread {
     private volatile TransactionalProducer<byte[], byte[]> producer;
     private int failures;
 
-    /** How long the last committed transaction took; less if batches were rejected since then. */
+    /** How long the last committed transaction took. */
     private Duration lastDuration = Duration.ZERO;
 
-    /** The number of records in the last committed transaction. */
-    private int lastRecords;
+    /** The shorter duration of the last two committed transactions, so that a single slow one does not count. */
+    private Duration usualDuration = Duration.ZERO;
 
     PooledProducer(BatchQueue queue, ProducerSettings settings) {
         super("kafka-txn-pool | " + settings.transactionalId());
@@ -144,10 +144,8 @@ final class PooledProducer extends Thread {
             if (batch == null) {
                 return;
             }
-            boolean muchSmaller = batch.records.size() < lastRecords / 10;
-            if (queue.hasWaiting() && !muchSmaller && batch.deadline.remaining().compareTo(lastDuration) < 0) {
-                // The caller would probably not receive the result, and other batches have more time.
-                lastDuration = lastDuration.dividedBy(2);
+            if (queue.hasWaiting() && batch.hasWaitedTooLong(usualDuration)) {
+                // A transaction that times out needs a new producer, so an overloaded pool would commit nothing.
                 batch.end(new TimeoutException("no producer was free in time"));
                 continue;
             }
@@ -207,8 +205,9 @@ final class PooledProducer extends Thread {
         if (failure == null && batch.startCommit(producer.listeners)) {
             failure = commitUntilDeadline(transaction, batch);
             if (failure == null) {
-                lastDuration = Duration.ofNanos(System.nanoTime() - start);
-                lastRecords = batch.records.size();
+                Duration duration = Duration.ofNanos(System.nanoTime() - start);
+                usualDuration = duration.compareTo(lastDuration) < 0 ? duration : lastDuration;
+                lastDuration = duration;
                 committed(batch);
                 return true;
             }

@@ -21,7 +21,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -73,7 +72,6 @@ class PoolFailuresTest extends ProducerContract {
     @Test
     void theDurationOfALargeBatchDoesNotRejectSmallOnes() {
         String out = topic("out");
-        Executor ownThread = task -> new Thread(task).start();
         try (TransactionPool<String, String> pool = pool(withCallTimeout(LONG).transactionTimeout(LONG), 1)) {
             FaultRule slow = target.cluster().faults().on(ApiKey.END_TXN).delay(Duration.ofSeconds(12));
             var large = CompletableFuture.supplyAsync(
@@ -81,17 +79,48 @@ class PoolFailuresTest extends ProducerContract {
                             LONG,
                             batch -> Collections.nCopies(100, new ProducerRecord<String, String>(out, "large"))
                                     .forEach(batch::send)),
-                    ownThread);
+                    task -> new Thread(task).start());
             slow.awaitHit();
 
             List<CompletableFuture<BatchResult>> small = Stream.of("a", "b")
-                    .map(value -> CompletableFuture.supplyAsync(
-                            () -> send(pool, Duration.ofSeconds(22), out, value), ownThread))
+                    .map(value -> enqueue(pool, Duration.ofSeconds(22), out, value))
                     .toList();
 
             assertThat(large.join()).isInstanceOf(Committed.class);
             assertThat(small).map(CompletableFuture::join).hasOnlyElementsOfType(Committed.class);
         }
+    }
+
+    /** Commits usually take 5 s. When the producer is free again, the short calls have at most 3 s left. */
+    @Test
+    void anOverloadedPoolRejectsBatchesThatWouldTimeOut() {
+        String out = topic("out");
+        FaultPlan faults = target.cluster().faults();
+        try (TransactionPool<String, String> pool = pool(withCallTimeout(LONG).transactionTimeout(LONG), 1)) {
+            faults.on(ApiKey.END_TXN).delay(Duration.ofSeconds(5));
+            assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
+            FaultRule busy = faults.on(ApiKey.END_TXN).delay(Duration.ofSeconds(10));
+            CompletableFuture<BatchResult> slow = enqueue(pool, LONG, out, "b");
+            busy.awaitHit();
+
+            List<CompletableFuture<BatchResult>> shortCalls = Stream.of("x", "y", "z")
+                    .map(value -> enqueue(pool, Duration.ofSeconds(13), out, value))
+                    .toList();
+            CompletableFuture<BatchResult> last = enqueue(pool, LONG, out, "c");
+
+            assertThat(shortCalls).map(CompletableFuture::join).hasOnlyElementsOfType(NotCommitted.class);
+            assertThat(List.of(slow.join(), last.join())).hasOnlyElementsOfType(Committed.class);
+        }
+    }
+
+    /** Returns when the call waits for its result, or has ended. */
+    private CompletableFuture<BatchResult> enqueue(
+            TransactionPool<String, String> pool, Duration timeout, String topic, String value) {
+        CompletableFuture<BatchResult> result = new CompletableFuture<>();
+        Thread caller = new Thread(() -> result.complete(send(pool, timeout, topic, value)));
+        caller.start();
+        eventually("the call").until(() -> caller.getState() == Thread.State.TIMED_WAITING || result.isDone());
+        return result;
     }
 
     /** A partition without enough in-sync replicas also rejects the marker of the abort. */
