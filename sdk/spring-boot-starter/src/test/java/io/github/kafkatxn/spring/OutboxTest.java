@@ -15,6 +15,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.Map;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.producer.RoundRobinPartitioner;
@@ -22,6 +23,7 @@ import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.Status;
@@ -29,6 +31,7 @@ import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -84,6 +87,33 @@ class OutboxTest {
                 });
 
         assertThat(shop.values(shop.orders)).containsExactly("order", "last");
+    }
+
+    @Test
+    void aBeanMaySendWhileItStartsIfTheApplicationDeclaresTheDatabase() {
+        application
+                .withBean("topic", String.class, shop.orders::name)
+                .withUserConfiguration(Greeting.class, OwnDatabase.class)
+                .run(context -> shop.awaitValues(shop.orders, "first"));
+    }
+
+    record Greeting(OutboxTemplate outbox, PlatformTransactionManager manager, String topic)
+            implements InitializingBean {
+        @Override
+        public void afterPropertiesSet() {
+            new TransactionTemplate(manager)
+                    .executeWithoutResult(
+                            status -> outbox.send(Topic.of(topic, Serdes::String, Serdes::String), "k", "first"));
+        }
+    }
+
+    static class OwnDatabase {
+        @Bean
+        Database database(DataSource dataSource) throws SQLException {
+            Database database = Database.of(dataSource);
+            database.createTables();
+            return database;
+        }
     }
 
     record Farewell(OutboxTemplate outbox, PlatformTransactionManager manager, String topic) implements DisposableBean {
