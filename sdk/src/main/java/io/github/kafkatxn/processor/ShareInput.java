@@ -260,6 +260,7 @@ final class ShareInput implements Input {
         Map<RecordId, BufferedRecord> before = acquired;
         acquired = new LinkedHashMap<>();
         List<BufferedRecord> ready = new ArrayList<>();
+        KafkaException failure = null;
         try {
             for (BufferedRecord record : before.values()) {
                 if (record != renewed) {
@@ -285,16 +286,16 @@ final class ShareInput implements Input {
         } catch (InterruptException e) {
             throw new InterruptedException();
         } catch (KafkaException e) {
-            LOG.warn(
-                    "{}: could not renew the locks of {} records; the group delivers them again",
-                    lane,
-                    before.size(),
-                    e);
+            failure = e;
         }
         lane.transforms.add(ready);
         lockedSince = start;
         before.entrySet().removeAll(acquired.entrySet());
         drop(before.values());
+        if (failure != null) {
+            // The consumer throws a fatal error only once, and returns no records afterwards.
+            pollFailed(failure);
+        }
     }
 
     /**

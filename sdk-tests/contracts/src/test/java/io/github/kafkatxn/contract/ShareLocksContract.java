@@ -122,7 +122,7 @@ abstract class ShareLocksContract extends ShareContract {
             }
             outputs.send(topics.output(), record.key(), record.value());
         }));
-        eventually("the outage").until(() -> waiting.getCount() == 0);
+        await(waiting);
 
         probe().deleteTopic(topics.in());
         probe().createTopic(topics.in(), 1);

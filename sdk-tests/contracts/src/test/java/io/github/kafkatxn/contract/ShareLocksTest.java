@@ -6,8 +6,12 @@ import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.StopReason;
 import java.net.ConnectException;
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -28,6 +32,23 @@ class ShareLocksTest {
         @Override
         boolean canRenewLocks() {
             return true;
+        }
+
+        @Test
+        void aFatalErrorOfTheConsumerDuringARenewalStopsTheProcessor() {
+            Topics topics = shareTopics(1);
+            configureGroup(topics, Duration.ofSeconds(9));
+            feed(topics, 0, 1);
+            CountDownLatch waiting = new CountDownLatch(1);
+            Processor processor = start(settings(topics).on(topics.input(), (record, outputs) -> {
+                waiting.countDown();
+                throw new ConnectException("Connection refused");
+            }));
+            await(waiting);
+
+            target.cluster().faults().on(ApiKey.SHARE_GROUP_HEARTBEAT).answerWith(Errors.GROUP_AUTHORIZATION_FAILED);
+
+            assertThat(awaitStop(processor).kind()).isEqualTo(StopReason.Kind.CONFIGURATION);
         }
 
         /** Each lost connection adds a delivery. The broker would drop the record after the fifth one. */
