@@ -156,12 +156,15 @@ final class ClusterCheck {
                                 + ". Keep maxDeliveries below that limit, because the broker drops a record after its"
                                 + " last delivery");
             }
-            warnIf(
-                    entry,
-                    DELIVERY_LIMIT,
-                    String.valueOf(settings.maxDeliveries),
-                    "can drop a failing record during a stop",
-                    settings.maxDeliveries < 10 ? "10" : settings.maxDeliveries + 1 + ", or decrease maxDeliveries");
+            if (entry.name().equals(DELIVERY_LIMIT) && Integer.parseInt(value) == settings.maxDeliveries) {
+                LOG.warn(
+                        "{}: the broker can drop a failing record during a stop, because {}={} of the share group is not"
+                                + " above maxDeliveries. Increase that limit (see the guide share-groups.md), or decrease"
+                                + " maxDeliveries",
+                        settings.name,
+                        DELIVERY_LIMIT,
+                        value);
+            }
             warnIf(
                     entry,
                     "share.isolation.level",

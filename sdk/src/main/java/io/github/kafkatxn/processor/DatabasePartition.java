@@ -122,10 +122,9 @@ final class DatabasePartition {
                 transaction,
                 position,
                 offset,
-                "The offsets of the group were reset or have expired. Or Kafka has lost records: then the records at"
-                        + " these offsets are new, and need the second command below",
-                "continue after the applied records",
-                "apply them and send their outputs a second time");
+                "The offsets of the group were reset or have expired, or Kafka has lost records and reused their offsets",
+                "skip the records in between, which are applied unless Kafka has reused the offsets",
+                "apply them and send their outputs (a second time, unless Kafka has reused the offsets)");
     }
 
     private ConfigException mismatch(

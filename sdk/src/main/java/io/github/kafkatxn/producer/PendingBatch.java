@@ -243,7 +243,8 @@ final class PendingBatch {
                 true,
                 false,
                 "The records may be committed: the result of the commit is unknown (" + describe(why)
-                        + "). Next: look for the records in their topics before you send them again."));
+                        + "). Next: wait until the brokers have ended the transaction (its timeout plus 10 s), and look"
+                        + " for the records with read_committed before you send them again."));
     }
 
     private BatchResult notCommitted(Throwable why) {

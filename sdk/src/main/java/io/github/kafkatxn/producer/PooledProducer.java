@@ -145,7 +145,7 @@ final class PooledProducer extends Thread {
                 return;
             }
             if (queue.hasWaiting() && batch.hasWaitedTooLong(usualDuration)) {
-                // A transaction that times out needs a new producer, so an overloaded pool would commit nothing.
+                // Reject the batch. If its transaction timed out, the pool would have to replace this producer.
                 batch.end(new TimeoutException("no producer was free in time"));
                 continue;
             }

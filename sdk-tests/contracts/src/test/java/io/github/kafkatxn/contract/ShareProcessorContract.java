@@ -291,8 +291,10 @@ abstract class ShareProcessorContract extends ShareContract {
             startShare(topics, settings(topics).maxDeliveries(5), topics.copy());
             assertAllDone(topics);
 
-            assertThat(log.lines("--group " + topics.group() + " --add-config share.delivery.count.limit=10"))
-                    .hasSize(1);
+            assertThat(log.lines("share.delivery.count.limit=5"))
+                    .singleElement()
+                    .asString()
+                    .contains(topics.group());
         }
     }
 

@@ -127,7 +127,7 @@ public final class Database {
     }
 
     String missingTableMessage(String action, Exception cause) {
-        return "Could not " + action + ". If the tables " + tablePrefix + "* exist in another schema, add it to the"
+        return "Could not " + action + ". If the tables " + tablePrefix + "* exist in another schema, put it before the"
                 + " table prefix, as in public.kafka_txn_. Otherwise create them with Database.createTables()"
                 + " (Spring Boot: kafka-txn.jdbc.create-tables=true)."
                 + " Allow SELECT, INSERT, UPDATE and DELETE on them."

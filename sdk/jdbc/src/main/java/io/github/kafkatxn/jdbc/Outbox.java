@@ -127,8 +127,8 @@ public final class Outbox implements AutoCloseable {
 
     /**
      * Stops the relay, and waits at most 10 seconds. First sends the waiting records for up to 4 seconds, unless
-     * another relay is active. A relay that has made no progress since this outbox started counts as inactive, from 2
-     * seconds after that start. Another instance or the next start sends the remaining records.
+     * another relay is active. If the active relay has shown no heartbeat since this outbox started, this method takes
+     * over, at the earliest 2 seconds after the start. Another instance or the next start sends the remaining records.
      */
     @Override
     public void close() {

@@ -125,7 +125,7 @@ final class OutboxRelay {
 
     /**
      * If rows wait, takes over from a relay that has closed, or that has made no progress since this one started.
-     * Otherwise a job shorter than {@code takeoverAfter} could never replace a crashed relay.
+     * Without this rule, a job shorter than {@code takeoverAfter} could never replace a crashed relay.
      *
      * @param firstHeartbeat the heartbeat that has not changed so far, or -1 if it has changed
      */

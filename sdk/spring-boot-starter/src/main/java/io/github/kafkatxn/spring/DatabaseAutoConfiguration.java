@@ -95,7 +95,7 @@ public final class DatabaseAutoConfiguration {
             Database database,
             ClientProperties clients,
             ConfigurableListableBeanFactory beans) {
-        // So Spring closes each bean that has a template before the outbox, even if it has created that bean earlier.
+        // Makes Spring close each bean that has a template before the outbox, even if that bean is older.
         beans.registerDependentBean(OUTBOX, TEMPLATE);
         KafkaTxnProperties.Outbox outbox = properties.outbox();
         Map<String, Object> producer =
