@@ -43,14 +43,19 @@ final class SpringTransaction implements JdbcTransaction {
         // A bean may create the tables during its own transaction. In H2 and MySQL, CREATE TABLE would commit that one.
         this.status = manager.getTransaction(
                 new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW));
-        if (!(TransactionSynchronizationManager.getResource(resourceKey) instanceof ConnectionHolder bound)) {
-            manager.rollback(status);
-            throw new ConfigException(
-                    "The transaction manager " + manager.getClass().getName()
-                            + " does not share its JDBC connection. Give it a JpaDialect that does, such as HibernateJpaDialect");
+        try {
+            this.holder = activeHolder();
+            this.connection = holder.getConnection();
+        } catch (RuntimeException | Error e) {
+            // Hibernate may connect only now. Later @Transactional methods of this thread must not join a dead
+            // transaction.
+            try {
+                manager.rollback(status);
+            } catch (RuntimeException rollback) {
+                e.addSuppressed(rollback);
+            }
+            throw e;
         }
-        this.connection = bound.getConnection();
-        this.holder = manager instanceof DataSourceTransactionManager ? bound : rebindAsActive(bound);
         // Without this call, the holder would release the connection after each statement of a JdbcTemplate.
         holder.requested();
         OpenTransaction.of(dataSource)
@@ -60,13 +65,20 @@ final class SpringTransaction implements JdbcTransaction {
                 }));
     }
 
-    /**
-     * JPA does not mark its connection as part of a transaction. So a JdbcTransactionManager of the same data source
-     * would not join, but would commit the changes of the record without its position.
-     */
-    private ConnectionHolder rebindAsActive(ConnectionHolder ofJpa) {
-        ConnectionHolder active = new ConnectionHolder(ofJpa.getConnection(), true);
-        Date deadline = ofJpa.getDeadline();
+    private ConnectionHolder activeHolder() {
+        if (!(TransactionSynchronizationManager.getResource(resourceKey) instanceof ConnectionHolder bound)) {
+            throw new ConfigException(
+                    "The transaction manager " + manager.getClass().getName()
+                            + " does not share its JDBC connection. Give it a JpaDialect that does, such as HibernateJpaDialect");
+        }
+        if (manager instanceof DataSourceTransactionManager) {
+            return bound;
+        }
+        // JPA does not mark its connection as part of a transaction. So a JdbcTransactionManager of the same data
+        // source
+        // would not join, but would commit the changes of the record without its position.
+        ConnectionHolder active = new ConnectionHolder(bound.getConnection(), true);
+        Date deadline = bound.getDeadline();
         if (deadline != null) {
             active.setTimeoutInMillis(
                     Duration.between(Instant.now(), deadline.toInstant()).toMillis());

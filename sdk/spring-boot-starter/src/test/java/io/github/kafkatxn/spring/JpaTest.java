@@ -3,6 +3,7 @@ package io.github.kafkatxn.spring;
 import static io.github.kafkatxn.spring.TestApplications.ORDERS;
 import static io.github.kafkatxn.spring.TestApplications.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
@@ -22,6 +23,9 @@ import jakarta.persistence.LockModeType;
 import jakarta.persistence.PostPersist;
 import jakarta.persistence.PostUpdate;
 import jakarta.persistence.Version;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -48,6 +52,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.instrument.classloading.LoadTimeWeaver;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
@@ -166,6 +171,34 @@ class JpaTest {
             assertThat(storedVersion(context)).isEqualTo(2);
             assertThat(kafka.records("dead")).extracting(TopicRecord::value).containsExactly("rejected", "caught");
         });
+    }
+
+    /** With this property, Hibernate connects after Spring has begun the transaction. */
+    @Test
+    void aFailedConnectionLeavesNoTransactionOnTheThread(ReferenceCluster kafka) {
+        AtomicBoolean unavailable = new AtomicBoolean();
+        DataSource database = new DelegatingDataSource(DataSourcesTest.newDatabase()) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                if (unavailable.get()) {
+                    throw new SQLTransientConnectionException("no connection in the pool");
+                }
+                return super.getConnection();
+            }
+        };
+        application(kafka)
+                .withBean(DataSource.class, () -> database)
+                .withPropertyValues("spring.jpa.properties.hibernate.connection.provider_disables_autocommit=true")
+                .run(context -> {
+                    unavailable.set(true);
+
+                    assertThatThrownBy(context.getBean(Database.class)::createTables)
+                            .hasRootCauseMessage("no connection in the pool");
+
+                    assertThat(TransactionSynchronizationManager.isActualTransactionActive())
+                            .isFalse();
+                    unavailable.set(false);
+                });
     }
 
     @Test
