@@ -136,17 +136,21 @@ final class BatchQueue {
         boolean canTakeFailed = !failed.isEmpty() && busyWithFailed.size() < maxBusyWithFailed;
         if (canTakeFailed && (preferFailed || waiting.isEmpty())) {
             busyWithFailed.add(Thread.currentThread());
-            // Every second turn is for the batch that is most likely to succeed: its topics are not slow, or it is
-            // untried. The other turns are for the oldest batch, so that no batch waits forever.
+            // Every second turn is for the batch that is most likely to succeed: its topics are not slow, it is
+            // untried, or it is young. The other turns are for the oldest batch, so that no batch waits forever.
             preferOldest = !preferOldest;
             PendingBatch next = preferOldest
                     ? failed.getFirst()
                     : Collections.min(
-                            failed, Comparator.comparing(this::isSlow).thenComparing(batch -> !batch.isNew()));
+                            failed,
+                            Comparator.comparing(this::isSlow)
+                                    .thenComparing(batch -> !batch.isNew())
+                                    .thenComparing(PendingBatch::isOld));
             failed.remove(next);
             return next;
         }
-        return waiting.poll();
+        // During an overload, the oldest batch would always have too little time left, so none would be committed.
+        return !waiting.isEmpty() && waiting.getFirst().isOld() ? waiting.pollLast() : waiting.poll();
     }
 
     private boolean isSlow(PendingBatch batch) {

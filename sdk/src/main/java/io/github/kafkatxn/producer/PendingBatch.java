@@ -58,14 +58,9 @@ final class PendingBatch {
         this.lastFailure = lastFailure;
     }
 
-    /**
-     * {@return whether more than half of the timeout has passed, and the rest may be too short for a transaction}
-     *
-     * @param usual how long a transaction usually takes
-     */
-    boolean hasWaitedTooLong(Duration usual) {
-        Duration remaining = deadline.remaining();
-        return remaining.compareTo(usual.multipliedBy(2)) < 0 && remaining.toNanos() < System.nanoTime() - created;
+    /** {@return whether more than a quarter of the timeout has passed} */
+    boolean isOld() {
+        return deadline.remaining().dividedBy(3).toNanos() < System.nanoTime() - created;
     }
 
     /**

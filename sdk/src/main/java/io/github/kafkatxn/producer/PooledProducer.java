@@ -43,9 +43,6 @@ final class PooledProducer extends Thread {
     /** How long the last committed transaction took. */
     private Duration lastDuration = Duration.ZERO;
 
-    /** The shorter duration of the last two committed transactions, so that a single slow one does not count. */
-    private Duration usualDuration = Duration.ZERO;
-
     PooledProducer(BatchQueue queue, ProducerSettings settings) {
         super("kafka-txn-pool | " + settings.transactionalId());
         setDaemon(true);
@@ -144,11 +141,6 @@ final class PooledProducer extends Thread {
             if (batch == null) {
                 return;
             }
-            if (queue.hasWaiting() && batch.hasWaitedTooLong(usualDuration)) {
-                // Reject the batch. If its transaction timed out, the pool would have to replace this producer.
-                batch.end(new TimeoutException("no producer was free in time"));
-                continue;
-            }
             try {
                 usable = commit(batch);
             } catch (Throwable e) {
@@ -205,9 +197,7 @@ final class PooledProducer extends Thread {
         if (failure == null && batch.startCommit(producer.listeners)) {
             failure = commitUntilDeadline(transaction, batch);
             if (failure == null) {
-                Duration duration = Duration.ofNanos(System.nanoTime() - start);
-                usualDuration = duration.compareTo(lastDuration) < 0 ? duration : lastDuration;
-                lastDuration = duration;
+                lastDuration = Duration.ofNanos(System.nanoTime() - start);
                 committed(batch);
                 return true;
             }

@@ -17,12 +17,9 @@ import io.github.kafkatxn.result.BatchResult.InDoubt;
 import io.github.kafkatxn.result.BatchResult.NotCommitted;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -68,48 +65,20 @@ class PoolFailuresTest extends ProducerContract {
         }
     }
 
-    /** When the large batch is committed, the small ones have less time left than it has taken. */
+    /** When the producer is free again, the first batch has waited for more than a quarter of its timeout. */
     @Test
-    void theDurationOfALargeBatchDoesNotRejectSmallOnes() {
+    void anOverloadedPoolCommitsTheNewestBatchFirst() {
         String out = topic("out");
         try (TransactionPool<String, String> pool = pool(withCallTimeout(LONG).transactionTimeout(LONG), 1)) {
-            FaultRule slow = target.cluster().faults().on(ApiKey.END_TXN).delay(Duration.ofSeconds(12));
-            var large = CompletableFuture.supplyAsync(
-                    () -> pool.run(
-                            LONG,
-                            batch -> Collections.nCopies(100, new ProducerRecord<String, String>(out, "large"))
-                                    .forEach(batch::send)),
-                    task -> new Thread(task).start());
-            slow.awaitHit();
-
-            List<CompletableFuture<BatchResult>> small = Stream.of("a", "b")
-                    .map(value -> enqueue(pool, Duration.ofSeconds(22), out, value))
-                    .toList();
-
-            assertThat(large.join()).isInstanceOf(Committed.class);
-            assertThat(small).map(CompletableFuture::join).hasOnlyElementsOfType(Committed.class);
-        }
-    }
-
-    /** Commits usually take 5 s. When the producer is free again, the short calls have at most 3 s left. */
-    @Test
-    void anOverloadedPoolRejectsBatchesThatWouldTimeOut() {
-        String out = topic("out");
-        FaultPlan faults = target.cluster().faults();
-        try (TransactionPool<String, String> pool = pool(withCallTimeout(LONG).transactionTimeout(LONG), 1)) {
-            faults.on(ApiKey.END_TXN).delay(Duration.ofSeconds(5));
-            assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
-            FaultRule busy = faults.on(ApiKey.END_TXN).delay(Duration.ofSeconds(10));
-            CompletableFuture<BatchResult> slow = enqueue(pool, LONG, out, "b");
+            FaultRule busy = target.cluster().faults().on(ApiKey.END_TXN).delay(Duration.ofSeconds(12));
+            CompletableFuture<BatchResult> slow = enqueue(pool, LONG, out, "slow");
             busy.awaitHit();
 
-            List<CompletableFuture<BatchResult>> shortCalls = Stream.of("x", "y", "z")
-                    .map(value -> enqueue(pool, Duration.ofSeconds(13), out, value))
-                    .toList();
-            CompletableFuture<BatchResult> last = enqueue(pool, LONG, out, "c");
+            var old = enqueue(pool, Duration.ofSeconds(30), out, "old");
+            var young = enqueue(pool, LONG, out, "young");
 
-            assertThat(shortCalls).map(CompletableFuture::join).hasOnlyElementsOfType(NotCommitted.class);
-            assertThat(List.of(slow.join(), last.join())).hasOnlyElementsOfType(Committed.class);
+            CompletableFuture.allOf(slow, old, young).join();
+            assertThat(probe().committedValues(out)).containsExactly("slow", "young", "old");
         }
     }
 
