@@ -13,9 +13,11 @@ public enum Action {
      * the same producer. If a partition has no committed offset, seek to the first record that you have read from it.
      *
      * <p>A share consumer cannot seek. If you have called {@code acknowledgementsForTransaction()}, call
-     * {@code takeBack}. Then process the same records in the next transaction, before the next poll. After an
-     * {@code InvalidRecordStateException} their locks have ended: acknowledge them with {@code RELEASE}, and poll. Do
-     * not release them after other errors, because each delivery counts toward {@code share.delivery.count.limit}.
+     * {@code takeBack}. Then process the same records in the next transaction, before the next poll. The member has
+     * lost the records after {@code InvalidRecordStateException}, and if the acknowledgements fail with
+     * {@code UnknownMemberIdException}, {@code GroupIdNotFoundException}, {@code UnknownTopicIdException} or
+     * {@code UnknownTopicOrPartitionException}. Then acknowledge the records with {@code RELEASE}, and poll. Do not
+     * release them after other errors, because each delivery counts toward {@code share.delivery.count.limit}.
      */
     ABORT_AND_REPLAY,
 

@@ -174,7 +174,8 @@ class ErrorClassifierInTransactionTest {
                 row(call, Errors.INVALID_RECORD_STATE, USABLE, ABORTABLE, ABORT_AND_REPLAY)
                         .withMessage("abort the transaction, call takeBack, acknowledge the records with RELEASE"),
                 row(call, Errors.STALE_MEMBER_EPOCH, USABLE, ABORTABLE, ABORT_AND_REPLAY),
-                row(call, Errors.UNKNOWN_MEMBER_ID, USABLE, APPLICATION_RECOVERABLE, ABORT_AND_REPLAY),
+                row(call, Errors.UNKNOWN_MEMBER_ID, USABLE, APPLICATION_RECOVERABLE, ABORT_AND_REPLAY)
+                        .withMessage("acknowledge the records with RELEASE, poll"),
                 row(call, Errors.INVALID_PRODUCER_EPOCH, USABLE, APPLICATION_RECOVERABLE, RECREATE),
                 row(call, Errors.NOT_LEADER_OR_FOLLOWER, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(call, Errors.UNSUPPORTED_VERSION, USABLE, INVALID_CONFIGURATION, STOP));
