@@ -189,6 +189,24 @@ class OnH2Test extends DatabaseContract {
         assertThat(shop.valuesUntil(shop.payments, "b")).containsExactly("a", "b");
     }
 
+    /** On very slow brokers, two relays can replace each other without ever sending a row. */
+    @Test
+    void aReplacedRelayReportsAFailureWhileTheRowsWait(ReferenceCluster kafka) throws Exception {
+        try (Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
+                .takeoverAfter(Duration.ofHours(1))
+                .start()) {
+            FaultRule slow = kafka.faults().on(ApiKey.END_TXN).hold();
+            shop.send(outbox, List.of("a"));
+            slow.awaitHit();
+
+            shop.execute("UPDATE #relay SET owner_id = 'other'");
+            slow.release();
+
+            Shop.await(() -> outbox.failure().isPresent());
+            assertThat(outbox.failure().orElseThrow()).hasMessageContaining("takeoverAfter");
+        }
+    }
+
     @Test
     void aRelayThatClosesTakesOverFromAClosedOne() throws Exception {
         Outbox active = shop.outbox(shop.database);

@@ -160,7 +160,8 @@ final class TopicRecords {
                 throw new AssertionError(
                         lag.isEmpty()
                                 ? "group " + group + " has neither members nor committed offsets after " + MAX_WAIT
-                                        + ". Check the group id, and start its consumers. The cluster has the groups "
+                                        + ". If you have started a processor, its log says why it has not joined."
+                                        + " Otherwise check the group id, and start its consumers. The cluster has the groups "
                                         + state.groups().stream()
                                                 .map(ClusterState.Group::id)
                                                 .toList()

@@ -83,7 +83,8 @@ final class OutboxRelay {
                     relay(row);
                 }
             } catch (ReplacedException e) {
-                LOG.info("{}: the relay of another instance has taken over", name);
+                failed(new KafkaException("The relay of another instance has taken over, because this one made no"
+                        + " progress. If this happens repeatedly, increase takeoverAfter=" + takeoverAfter));
             } catch (SQLException e) {
                 failed(database.failure("use the outbox", e));
             } catch (Throwable e) {
@@ -160,6 +161,7 @@ final class OutboxRelay {
             created.init().orElseThrow();
             tables.heartbeat();
             long end = positions.prepare();
+            tables.heartbeat();
             OutboxBatch previous = row.batch();
             if (previous != null) {
                 tables.endBatch(previous, positions.contains(previous, end));

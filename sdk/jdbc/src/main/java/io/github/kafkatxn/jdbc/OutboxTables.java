@@ -57,7 +57,10 @@ final class OutboxTables {
         String known = rows.get(0).transactionalId().replaceFirst("/.*", "");
         if (!known.equals(name)) {
             throw new ConfigException("The table " + table() + " belongs to the outbox " + known + ", not to " + name
-                    + ". Use that name, or another table prefix");
+                    + ". A second outbox needs another table prefix. To rename the outbox, stop all instances and run:"
+                    + " DELETE FROM " + database.tablePrefix
+                    + "relay WHERE batch_id IS NULL. If that deletes no row, first"
+                    + " start and stop the outbox with its old name");
         }
         return rows.get(0);
     }
