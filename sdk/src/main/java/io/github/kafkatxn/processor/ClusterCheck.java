@@ -158,9 +158,9 @@ final class ClusterCheck {
             }
             if (entry.name().equals(DELIVERY_LIMIT) && Integer.parseInt(value) == settings.maxDeliveries) {
                 LOG.warn(
-                        "{}: the broker can drop a failing record during a stop, because {}={} of the share group is not"
-                                + " above maxDeliveries. Increase that limit (see the guide share-groups.md), or decrease"
-                                + " maxDeliveries",
+                        "{}: the broker can drop a failing record during a stop, because {}={} of the share group"
+                                + " is not above maxDeliveries. Increase that limit (see the guide share-groups.md),"
+                                + " or decrease maxDeliveries",
                         settings.name,
                         DELIVERY_LIMIT,
                         value);

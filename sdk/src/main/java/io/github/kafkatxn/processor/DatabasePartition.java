@@ -122,9 +122,10 @@ final class DatabasePartition {
                 transaction,
                 position,
                 offset,
-                "The offsets of the group were reset or have expired, or Kafka has lost records and reused their offsets",
-                "skip the records in between, which are applied unless Kafka has reused the offsets",
-                "apply them and send their outputs (a second time, unless Kafka has reused the offsets)");
+                "The offsets of the group were reset or have expired, or Kafka has lost records and reused their"
+                        + " offsets",
+                "skip the records that the database has already applied (never after Kafka has lost records)",
+                "apply the records from this offset and send their outputs, even for a second time");
     }
 
     private ConfigException mismatch(

@@ -30,8 +30,8 @@ public sealed interface BatchResult {
      * The broker has received the commit, or may still receive it, but its response is missing.
      *
      * @param error the reason; its action is always {@code STOP}. If you send the batch again, consumers may see it
-     *     twice. First wait until the brokers have worked for the transaction timeout plus 10 s. Then look for its
-     *     records with {@code read_committed}
+     *     twice. When the brokers are available again, wait for the transaction timeout plus 10 s. Then look for its
+     *     records with {@code read_committed}, up to the end offsets that {@code Admin.listOffsets} returns
      */
     record InDoubt(TxnError error) implements BatchResult {}
 

@@ -70,7 +70,7 @@ class PoolFailuresTest extends ProducerContract {
     void anOverloadedPoolCommitsTheNewestBatchFirst() {
         String out = topic("out");
         try (TransactionPool<String, String> pool = pool(withCallTimeout(LONG).transactionTimeout(LONG), 1)) {
-            FaultRule busy = target.cluster().faults().on(ApiKey.END_TXN).delay(Duration.ofSeconds(12));
+            FaultRule busy = target.cluster().faults().on(ApiKey.END_TXN).delay(Duration.ofSeconds(16));
             CompletableFuture<BatchResult> slow = enqueue(pool, LONG, out, "slow");
             busy.awaitHit();
 

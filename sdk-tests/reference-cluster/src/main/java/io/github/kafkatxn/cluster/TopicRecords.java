@@ -161,7 +161,8 @@ final class TopicRecords {
                         lag.isEmpty()
                                 ? "group " + group + " has neither members nor committed offsets after " + MAX_WAIT
                                         + ". If you have started a processor, its log says why it has not joined."
-                                        + " Otherwise check the group id, and start its consumers. The cluster has the groups "
+                                        + " Otherwise check the group id, and start its consumers."
+                                        + " The cluster has the groups "
                                         + state.groups().stream()
                                                 .map(ClusterState.Group::id)
                                                 .toList()

@@ -241,7 +241,7 @@ final class OutboxRelay {
 
     private void failed(Throwable cause) {
         if (closed.getCount() > 0 && !cause.toString().equals(String.valueOf(failure))) {
-            LOG.warn("{}: the relay has failed and tries again. Records wait in {}", name, tables.table(), cause);
+            LOG.warn("{}: this relay cannot send the rows of {}, and tries again", name, tables.table(), cause);
         }
         failures++;
         failure = cause;

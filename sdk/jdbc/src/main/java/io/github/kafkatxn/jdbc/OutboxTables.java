@@ -57,10 +57,9 @@ final class OutboxTables {
         String known = rows.get(0).transactionalId().replaceFirst("/.*", "");
         if (!known.equals(name)) {
             throw new ConfigException("The table " + table() + " belongs to the outbox " + known + ", not to " + name
-                    + ". A second outbox needs another table prefix. To rename the outbox, stop all instances and run:"
-                    + " DELETE FROM " + database.tablePrefix
-                    + "relay WHERE batch_id IS NULL. If that deletes no row, first"
-                    + " start and stop the outbox with its old name");
+                    + ". Use that name. A second outbox needs another table prefix. To rename the outbox, stop all"
+                    + " instances and run: DELETE FROM " + database.tablePrefix + "relay WHERE batch_id IS NULL."
+                    + " If that deletes no row, first start and stop the outbox with its old name");
         }
         return rows.get(0);
     }

@@ -30,7 +30,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
     private boolean full;
 
     /** The commit may run code of the application. */
-    private boolean hasCallbacks;
+    private boolean commitRunsCode;
 
     PartitionTransaction(
             Database database,
@@ -90,7 +90,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         transaction.checkParticipants();
         try {
             handler.handle(guard.guarded, record, outputs);
-            hasCallbacks = !transaction.endRecord();
+            commitRunsCode = !transaction.endRecord();
         } catch (Exception e) {
             guard.requireNoForbiddenCall();
             transaction.checkParticipants();
@@ -105,7 +105,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
 
     @Override
     public boolean isFull() {
-        return full || hasCallbacks || limit.isReached(begun);
+        return full || commitRunsCode || limit.isReached(begun);
     }
 
     @Override
@@ -122,7 +122,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         } catch (SQLException | RuntimeException e) {
             throw classify(e);
         }
-        if (hasCallbacks) {
+        if (commitRunsCode) {
             requireCommitted(newPosition);
         }
     }
@@ -139,9 +139,9 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
             throw database.failure("check the commit", e);
         }
         if (!committed) {
-            throw new IllegalStateException(
-                    "The database has rolled the transaction back during the commit."
-                            + " A callback or an entity listener has probably caught an SQL error. It must not catch such errors");
+            throw new IllegalStateException("The database has rolled the transaction back during the commit."
+                    + " A callback or an entity listener has probably caught an SQL error."
+                    + " It must not catch such errors");
         }
     }
 

@@ -47,8 +47,8 @@ final class SpringTransaction implements JdbcTransaction {
             this.holder = activeHolder();
             this.connection = holder.getConnection();
         } catch (RuntimeException | Error e) {
-            // Hibernate may connect only now. Later @Transactional methods of this thread must not join a dead
-            // transaction.
+            // Hibernate may connect only now, and fail. Without a rollback, later @Transactional methods of this
+            // thread would join this transaction, which never commits.
             try {
                 manager.rollback(status);
             } catch (RuntimeException rollback) {
@@ -69,14 +69,14 @@ final class SpringTransaction implements JdbcTransaction {
         if (!(TransactionSynchronizationManager.getResource(resourceKey) instanceof ConnectionHolder bound)) {
             throw new ConfigException(
                     "The transaction manager " + manager.getClass().getName()
-                            + " does not share its JDBC connection. Give it a JpaDialect that does, such as HibernateJpaDialect");
+                            + " does not share its JDBC connection. Give it a JpaDialect that does,"
+                            + " such as HibernateJpaDialect");
         }
         if (manager instanceof DataSourceTransactionManager) {
             return bound;
         }
         // JPA does not mark its connection as part of a transaction. So a JdbcTransactionManager of the same data
-        // source
-        // would not join, but would commit the changes of the record without its position.
+        // source would not join, but would commit the changes of the record without its position.
         ConnectionHolder active = new ConnectionHolder(bound.getConnection(), true);
         Date deadline = bound.getDeadline();
         if (deadline != null) {
