@@ -4,6 +4,7 @@ import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.TxnError;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Comparator;
@@ -111,13 +112,17 @@ final class BatchQueue {
         notify();
     }
 
-    /** {@return the next batch to send; null if the pool is closed} */
-    synchronized @Nullable PendingBatch take() {
+    /**
+     * {@return the next batch to send; null if the pool is closed}
+     *
+     * @param usual the duration of the producer's last transaction
+     */
+    synchronized @Nullable PendingBatch take(Duration usual) {
         while (!isStopped()) {
             if (busyWithFailed.remove(Thread.currentThread())) {
                 notify();
             }
-            PendingBatch batch = poll();
+            PendingBatch batch = poll(usual);
             if (batch == null) {
                 try {
                     wait();
@@ -131,26 +136,27 @@ final class BatchQueue {
         return null;
     }
 
-    private @Nullable PendingBatch poll() {
+    private @Nullable PendingBatch poll(Duration usual) {
         preferFailed = !preferFailed;
         boolean canTakeFailed = !failed.isEmpty() && busyWithFailed.size() < maxBusyWithFailed;
         if (canTakeFailed && (preferFailed || waiting.isEmpty())) {
             busyWithFailed.add(Thread.currentThread());
             // Every second turn is for the batch that is most likely to succeed: its topics are not slow, it is
-            // untried, or it is young. The other turns are for the oldest batch, so that no batch waits forever.
+            // untried, or it has the most time left. The other turns are for the oldest batch, so that no batch waits
+            // forever.
             preferOldest = !preferOldest;
-            PendingBatch next = preferOldest
+            PendingBatch next = preferOldest && !failed.getFirst().expiresSoon(usual)
                     ? failed.getFirst()
                     : Collections.min(
                             failed,
                             Comparator.comparing(this::isSlow)
                                     .thenComparing(batch -> !batch.isNew())
-                                    .thenComparing(PendingBatch::isOld));
+                                    .thenComparing(batch -> batch.deadline.remaining(), Comparator.reverseOrder()));
             failed.remove(next);
             return next;
         }
         // During an overload, the oldest batch would always have too little time left, so none would be committed.
-        return !waiting.isEmpty() && waiting.getFirst().isOld() ? waiting.pollLast() : waiting.poll();
+        return !waiting.isEmpty() && waiting.getFirst().expiresSoon(usual) ? waiting.pollLast() : waiting.poll();
     }
 
     private boolean isSlow(PendingBatch batch) {

@@ -35,7 +35,6 @@ final class PendingBatch {
 
     final List<ProducerRecord<byte[], byte[]>> records;
     final Deadline deadline;
-    private final long created = System.nanoTime();
 
     /** Why the last attempt was not committed, or why no producer is ready. */
     private @Nullable TxnError lastFailure;
@@ -58,9 +57,14 @@ final class PendingBatch {
         this.lastFailure = lastFailure;
     }
 
-    /** {@return whether more than a quarter of the timeout has passed} */
-    boolean isOld() {
-        return deadline.remaining().dividedBy(3).toNanos() < System.nanoTime() - created;
+    /**
+     * {@return whether less than a quarter of the timeout remains, or less than two transactions need}
+     *
+     * @param usual the duration of the producer's last transaction
+     */
+    boolean expiresSoon(Duration usual) {
+        Duration remaining = deadline.remaining();
+        return remaining.compareTo(deadline.limit().dividedBy(4)) < 0 || remaining.compareTo(usual.multipliedBy(2)) < 0;
     }
 
     /**

@@ -137,7 +137,7 @@ final class PooledProducer extends Thread {
     private void commitBatches() {
         boolean usable = true;
         while (usable) {
-            PendingBatch batch = queue.take();
+            PendingBatch batch = queue.take(lastDuration);
             if (batch == null) {
                 return;
             }

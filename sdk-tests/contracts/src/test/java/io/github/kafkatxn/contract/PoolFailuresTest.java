@@ -25,6 +25,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A failure affects no other calls. The result is in doubt only if a commit was sent. */
 class PoolFailuresTest extends ProducerContract {
@@ -65,20 +67,25 @@ class PoolFailuresTest extends ProducerContract {
         }
     }
 
-    /** When the producer is free again, the first batch has waited for more than a quarter of its timeout. */
-    @Test
-    void anOverloadedPoolCommitsTheNewestBatchFirst() {
+    /** The old batch keeps its turn with 44 s left after a transaction of 16 s, but not with 15 s after one of 25 s. */
+    @ParameterizedTest
+    @CsvSource({"16, 60, old", "25, 40, young"})
+    void theNewestBatchComesFirstOnlyIfTheOldestOneExpiresSoon(int busySeconds, int timeoutSeconds, String next) {
         String out = topic("out");
-        try (TransactionPool<String, String> pool = pool(withCallTimeout(LONG).transactionTimeout(LONG), 1)) {
-            FaultRule busy = target.cluster().faults().on(ApiKey.END_TXN).delay(Duration.ofSeconds(16));
+        ProducerSettings.Builder settings = withCallTimeout(LONG)
+                .transactionTimeout(LONG)
+                .property("request.timeout.ms", 40_000)
+                .property("delivery.timeout.ms", 45_000);
+        try (TransactionPool<String, String> pool = pool(settings, 1)) {
+            FaultRule busy = target.cluster().faults().on(ApiKey.END_TXN).delay(Duration.ofSeconds(busySeconds));
             CompletableFuture<BatchResult> slow = enqueue(pool, LONG, out, "slow");
             busy.awaitHit();
 
-            var old = enqueue(pool, Duration.ofSeconds(30), out, "old");
+            var old = enqueue(pool, Duration.ofSeconds(timeoutSeconds), out, "old");
             var young = enqueue(pool, LONG, out, "young");
 
             CompletableFuture.allOf(slow, old, young).join();
-            assertThat(probe().committedValues(out)).containsExactly("slow", "young", "old");
+            assertThat(probe().committedValues(out)).startsWith("slow", next);
         }
     }
 
