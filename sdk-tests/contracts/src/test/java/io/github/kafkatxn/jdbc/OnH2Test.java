@@ -13,6 +13,7 @@ import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.Topic;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -32,9 +33,12 @@ import org.apache.kafka.common.metrics.JmxReporter;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
 import org.h2.jdbc.JdbcConnection;
+import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -205,6 +209,36 @@ class OnH2Test extends DatabaseContract {
             Shop.await(() -> outbox.failure().isPresent());
             assertThat(outbox.failure().orElseThrow()).hasMessageContaining("takeoverAfter");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "file:DIR/a, 1",
+        "async:DIR/b;WRITE_DELAY=0, 0",
+        "file:DIR/c;MODE=PostgreSQL;DATABASE_TO_LOWER=TRUE, 1",
+        "mem:delayed;DB_CLOSE_DELAY=-1, 0"
+    })
+    void aFileThatH2WritesLateCausesAWarning(String url, int warnings, @TempDir Path folder) throws SQLException {
+        JdbcDataSource file = new JdbcDataSource();
+        file.setURL("jdbc:h2:" + url.replace("DIR", folder.toString()));
+        try (CapturedLog log = new CapturedLog()) {
+            Database.of(file).createTables();
+
+            assertThat(log.lines("WRITE_DELAY=0")).hasSize(warnings);
+        }
+    }
+
+    @Test
+    void anOutboxThatClosesImmediatelySendsTheWaitingRows(ReferenceCluster kafka) throws Exception {
+        Outbox closed = shop.outbox(shop.database);
+        closed.close();
+        shop.send(closed, List.of("a"));
+
+        Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
+                .start()
+                .close();
+
+        assertThat(shop.valuesUntil(shop.payments, "a")).containsExactly("a");
     }
 
     @Test

@@ -12,12 +12,15 @@ import java.util.Locale;
 import java.util.Objects;
 import javax.sql.DataSource;
 import org.apache.kafka.common.config.ConfigException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The database of the application, and the names of the tables that this library keeps in it. Supports PostgreSQL,
  * MySQL, MariaDB and H2. Immutable; the application closes its {@link DataSource}.
  */
 public final class Database {
+    private static final Logger LOG = LoggerFactory.getLogger(Database.class);
     private static final String DEFAULT_PREFIX = "kafka_txn_";
 
     final DataSource dataSource;
@@ -71,6 +74,10 @@ public final class Database {
                     inTransaction(sql -> sql.update(statement));
                 }
             }
+        }
+        if (inTransaction(Sql::delaysWritesToH2File)) {
+            LOG.warn("H2 writes its file only some time after a commit, so a crash can lose or double records."
+                    + " Use a URL like jdbc:h2:async:./db/shop;WRITE_DELAY=0;DB_CLOSE_ON_EXIT=FALSE");
         }
     }
 

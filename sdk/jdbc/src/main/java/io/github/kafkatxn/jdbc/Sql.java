@@ -28,6 +28,15 @@ record Sql(Connection connection, String tablePrefix) {
         return Set.of("MySQL", "MariaDB").contains(connection.getMetaData().getDatabaseProductName());
     }
 
+    boolean delaysWritesToH2File() throws SQLException {
+        return connection.getMetaData().getDatabaseProductName().equals("H2")
+                && !query(
+                                "SELECT 1 FROM INFORMATION_SCHEMA.SETTINGS WHERE SETTING_NAME = 'WRITE_DELAY'"
+                                        + " AND SETTING_VALUE <> '0' AND DATABASE_PATH() IS NOT NULL",
+                                row -> true)
+                        .isEmpty();
+    }
+
     /**
      * Makes the commit wait until this transaction and all earlier ones are on disk. Kafka must not contain the result
      * of a transaction that a crash of the database can undo. Only PostgreSQL has such a setting for one transaction.
