@@ -216,6 +216,7 @@ class OnH2Test extends DatabaseContract {
         "file:DIR/a, 1",
         "async:DIR/b;WRITE_DELAY=0, 0",
         "file:DIR/c;MODE=PostgreSQL;DATABASE_TO_LOWER=TRUE, 1",
+        "mem:old;DB_CLOSE_DELAY=-1;OLD_INFORMATION_SCHEMA=TRUE, 0",
         "mem:delayed;DB_CLOSE_DELAY=-1, 0"
     })
     void aFileThatH2WritesLateCausesAWarning(String url, int warnings, @TempDir Path folder) throws SQLException {

@@ -15,7 +15,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
@@ -44,9 +43,6 @@ final class OutboxRelay {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(8);
     private static final Duration TAKEOVER_AT_CLOSE = Duration.ofSeconds(2);
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(4);
-
-    private static final String REPLACED = "The relay of another instance has taken over, because this one made no"
-            + " progress. If this happens repeatedly, increase takeoverAfter=";
 
     private final String name;
     private final Database database;
@@ -86,13 +82,13 @@ final class OutboxRelay {
                 if (row != null) {
                     relay(row);
                 }
+            } catch (ReplacedException e) {
+                failed(new KafkaException("The relay of another instance has taken over, because this one made no"
+                        + " progress. If this happens repeatedly, increase takeoverAfter=" + takeoverAfter));
             } catch (SQLException e) {
                 failed(database.failure("use the outbox", e));
             } catch (Throwable e) {
-                // If the other relay has fenced the producer, only the release of the ownership shows the takeover.
-                boolean replaced = e instanceof ReplacedException
-                        || Stream.of(e.getSuppressed()).anyMatch(ReplacedException.class::isInstance);
-                failed(replaced ? new KafkaException(REPLACED + takeoverAfter, e) : e);
+                failed(e);
             }
         } while (!isClosedWithin(Duration.ofMillis(Math.min(LONGEST_BACKOFF.toMillis(), 200L * failures))));
     }
