@@ -22,7 +22,8 @@ class BatchQueueTest {
 
         List.of(repeated, alsoRepeated, untried, otherTopic).forEach(queue::addAgain);
 
-        assertThat(Stream.generate(queue::take).limit(4)).containsExactly(otherTopic, repeated, untried, alsoRepeated);
+        assertThat(Stream.generate(() -> queue.take(Duration.ZERO)).limit(4))
+                .containsExactly(otherTopic, repeated, untried, alsoRepeated);
     }
 
     private static PendingBatch tried(PendingBatch batch) {
