@@ -148,22 +148,8 @@ final class ClusterCheck {
             return;
         }
         for (ConfigEntry entry : config == null ? List.<ConfigEntry>of() : config.entries()) {
-            String value = String.valueOf(entry.value());
-            if (entry.name().equals(DELIVERY_LIMIT) && Integer.parseInt(value) < settings.maxDeliveries) {
-                throw new ConfigException(
-                        "maxDeliveries=" + settings.maxDeliveries + " is above " + DELIVERY_LIMIT + "="
-                                + value + " of the group " + settings.groupId
-                                + ". Keep maxDeliveries below that limit, because the broker drops a record after its"
-                                + " last delivery");
-            }
-            if (entry.name().equals(DELIVERY_LIMIT) && Integer.parseInt(value) == settings.maxDeliveries) {
-                LOG.warn(
-                        "{}: the broker can drop a failing record during a stop, because {}={} of the share group"
-                                + " is not above maxDeliveries. Increase that limit (see the guide share-groups.md),"
-                                + " or decrease maxDeliveries",
-                        settings.name,
-                        DELIVERY_LIMIT,
-                        value);
+            if (entry.name().equals(DELIVERY_LIMIT)) {
+                checkDeliveryLimit(Integer.parseInt(String.valueOf(entry.value())));
             }
             warnIf(
                     entry,
@@ -177,6 +163,23 @@ final class ClusterCheck {
                     "latest",
                     "skips old records, and can skip records that arrive while no instance runs,",
                     "earliest");
+        }
+    }
+
+    private void checkDeliveryLimit(int limit) {
+        if (limit < settings.maxDeliveries) {
+            throw new ConfigException("maxDeliveries=" + settings.maxDeliveries + " is above " + DELIVERY_LIMIT + "="
+                    + limit + " of the group " + settings.groupId + ". Keep maxDeliveries below that limit, because"
+                    + " the broker drops a record after its last delivery");
+        }
+        if (limit == settings.maxDeliveries) {
+            LOG.warn(
+                    "{}: the broker can drop a failing record during a stop, because {}={} of the share group"
+                            + " is not above maxDeliveries. Increase that limit (see the guide share-groups.md),"
+                            + " or decrease maxDeliveries",
+                    settings.name,
+                    DELIVERY_LIMIT,
+                    limit);
         }
     }
 

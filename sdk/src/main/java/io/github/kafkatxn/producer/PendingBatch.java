@@ -233,18 +233,18 @@ final class PendingBatch {
     }
 
     static BatchResult inDoubt(Operation operation, Throwable why) {
-        return new BatchResult.InDoubt(
-                new TxnError(
-                        operation,
-                        ErrorCategory.APPLICATION_RECOVERABLE,
-                        Action.STOP,
-                        why,
-                        Map.of(),
-                        true,
-                        false,
-                        "The records may be committed: the result of the commit is unknown (" + describe(why)
-                                + "). Next: when the brokers are available, wait for transaction.timeout.ms plus 10 s, and look"
-                                + " for the records with read_committed before you send them again (see the guide producer.md)."));
+        return new BatchResult.InDoubt(new TxnError(
+                operation,
+                ErrorCategory.APPLICATION_RECOVERABLE,
+                Action.STOP,
+                why,
+                Map.of(),
+                true,
+                false,
+                "The records may be committed: the result of the commit is unknown (" + describe(why)
+                        + "). Next: when the brokers are available, wait for transaction.timeout.ms plus 10 s,"
+                        + " and look for the records with read_committed before you send them again"
+                        + " (see the guide producer.md)."));
     }
 
     private BatchResult notCommitted(Throwable why) {

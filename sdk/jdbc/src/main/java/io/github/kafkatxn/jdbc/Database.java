@@ -63,8 +63,7 @@ public final class Database {
      * @throws SQLException if the database is unavailable or not supported, or rejects a statement
      */
     public void createTables() throws SQLException {
-        String schema =
-                inTransaction(sql -> schema(sql.connection().getMetaData().getDatabaseProductName()));
+        String schema = inTransaction(sql -> schema(sql.product()));
         for (String statement : schema.replace(DEFAULT_PREFIX, "#").split(";\\s*", 0)) {
             try {
                 inTransaction(sql -> sql.update(statement));

@@ -24,17 +24,18 @@ record Sql(Connection connection, String tablePrefix) {
         void close() throws SQLException;
     }
 
+    String product() throws SQLException {
+        return connection.getMetaData().getDatabaseProductName();
+    }
+
     boolean isMySql() throws SQLException {
-        return Set.of("MySQL", "MariaDB").contains(connection.getMetaData().getDatabaseProductName());
+        return Set.of("MySQL", "MariaDB").contains(product());
     }
 
     boolean delaysWritesToH2File() throws SQLException {
-        return connection.getMetaData().getDatabaseProductName().equals("H2")
-                && !query(
-                                "SELECT 1 FROM INFORMATION_SCHEMA.SETTINGS WHERE SETTING_NAME = 'WRITE_DELAY'"
-                                        + " AND SETTING_VALUE <> '0' AND DATABASE_PATH() IS NOT NULL",
-                                row -> true)
-                        .isEmpty();
+        String delayed = "SELECT 1 FROM INFORMATION_SCHEMA.SETTINGS WHERE SETTING_NAME = 'WRITE_DELAY'"
+                + " AND SETTING_VALUE <> '0' AND DATABASE_PATH() IS NOT NULL";
+        return product().equals("H2") && !query(delayed, row -> true).isEmpty();
     }
 
     /**
@@ -42,7 +43,7 @@ record Sql(Connection connection, String tablePrefix) {
      * of a transaction that a crash of the database can undo. Only PostgreSQL has such a setting for one transaction.
      */
     void requireDurableCommit() throws SQLException {
-        if (connection.getMetaData().getDatabaseProductName().equals("PostgreSQL")) {
+        if (product().equals("PostgreSQL")) {
             query(
                     "SELECT set_config('synchronous_commit', 'on', true)"
                             + " WHERE current_setting('synchronous_commit') = 'off'",
