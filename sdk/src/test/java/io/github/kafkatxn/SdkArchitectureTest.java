@@ -39,7 +39,7 @@ class SdkArchitectureTest {
             .layer("metrics")
             .definedBy(ROOT + "metrics..")
             .whereLayer("client")
-            .mayOnlyBeAccessedByLayers("wire", "share", "share requests", "producer", "processor", "metrics")
+            .mayOnlyBeAccessedByLayers("result", "wire", "share", "share requests", "producer", "processor", "metrics")
             .whereLayer("wire")
             .mayOnlyBeAccessedByLayers("share requests", "producer", "processor", "metrics")
             .whereLayer("share")

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.internal.client.AcknowledgementErrors;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.ErrorClassifier;
@@ -19,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -33,14 +33,10 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.errors.UnknownMemberIdException;
-import org.apache.kafka.common.errors.UnknownTopicIdException;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
@@ -74,14 +70,6 @@ final class ShareInput implements Input {
     private static final String REASONS =
             " times, and no member has acknowledged it. The record may have crashed these members,"
                     + " or they were restarted, lost their connection, or could not renew its lock";
-
-    /** Errors that mean that this member no longer holds the acquisition lock of a record. */
-    private static final Set<Class<?>> LOST = Set.of(
-            InvalidRecordStateException.class,
-            UnknownMemberIdException.class,
-            GroupIdNotFoundException.class,
-            UnknownTopicIdException.class,
-            UnknownTopicOrPartitionException.class);
 
     private record RecordId(TopicPartition partition, long offset) {
         static RecordId of(ConsumerRecord<?, ?> record) {
@@ -492,7 +480,7 @@ final class ShareInput implements Input {
         Throwable cause = error.partitions().isEmpty()
                 ? error.cause()
                 : error.partitions().get(record.queue.partition);
-        return cause != null && LOST.contains(cause.getClass());
+        return cause != null && AcknowledgementErrors.isLockLost(cause);
     }
 
     /**

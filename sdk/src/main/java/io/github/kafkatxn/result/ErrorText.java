@@ -1,25 +1,14 @@
 package io.github.kafkatxn.result;
 
-import java.util.Set;
-import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import io.github.kafkatxn.internal.client.AcknowledgementErrors;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.errors.ProducerFencedException;
-import org.apache.kafka.common.errors.UnknownMemberIdException;
-import org.apache.kafka.common.errors.UnknownTopicIdException;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /** Writes the message of an error: what failed, why, and the next step. */
 final class ErrorText {
     private static final String SAME_ID = " with the same transactional.id, and continue at the committed offsets";
     private static final String WITHOUT_OFFSET = " (without one, seek to the first record that you have read)";
-
-    /** The same acknowledgements would fail again, because the member, its group or the topic is gone. */
-    private static final Set<Class<?>> NEED_A_POLL = Set.of(
-            UnknownMemberIdException.class,
-            GroupIdNotFoundException.class,
-            UnknownTopicIdException.class,
-            UnknownTopicOrPartitionException.class);
 
     private ErrorText() {}
 
@@ -82,7 +71,7 @@ final class ErrorText {
     private static void replay(StringBuilder text, Operation operation, Throwable cause) {
         text.append("abort the transaction, ");
         if (cause instanceof InvalidRecordStateException
-                || (operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS && NEED_A_POLL.contains(cause.getClass()))) {
+                || (operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS && AcknowledgementErrors.isLockLost(cause))) {
             text.append("call takeBack, acknowledge the records with RELEASE, poll");
         } else if (operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS) {
             text.append("call takeBack, process the same records again");
