@@ -184,14 +184,15 @@ abstract class DatabaseContract {
         shop.assertPaid("a");
     }
 
-    @Test
-    void aRecordWaitsForAFunctionOfTheApplication() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"SELECT missing_function()", "INSERT INTO #applied VALUES ('a', 'for a new column')"})
+    void aRecordWaitsForAMigrationOfTheApplication(String sql) throws Exception {
         AtomicInteger attempts = new AtomicInteger();
         shop.order("a", "b");
 
         shop.start(shop.processor(shop.database, (connection, order, outputs) -> {
                     if (attempts.incrementAndGet() == 1) {
-                        shop.execute(connection, "SELECT missing_function()");
+                        shop.execute(connection, sql);
                     }
                     shop.pay(connection, order, outputs);
                 })

@@ -194,8 +194,9 @@ class OnH2Test extends DatabaseContract {
     }
 
     /** On very slow brokers, two relays can replace each other without ever sending a row. */
-    @Test
-    void aReplacedRelayReportsAFailureWhileTheRowsWait(ReferenceCluster kafka) throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReplacedRelayReportsAFailureWhileTheRowsWait(boolean fenced, ReferenceCluster kafka) throws Exception {
         try (Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
                 .takeoverAfter(Duration.ofHours(1))
                 .start()) {
@@ -204,6 +205,12 @@ class OnH2Test extends DatabaseContract {
             slow.awaitHit();
 
             shop.execute("UPDATE #relay SET owner_id = 'other'");
+            if (fenced) {
+                shop.admin
+                        .fenceProducers(shop.query("SELECT transactional_id FROM #relay"))
+                        .all()
+                        .get();
+            }
             slow.release();
 
             Shop.await(() -> outbox.failure().isPresent());

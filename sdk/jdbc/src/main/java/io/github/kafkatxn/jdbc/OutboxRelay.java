@@ -18,6 +18,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.ApplicationRecoverableException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -218,12 +219,16 @@ final class OutboxRelay {
             TransactionalProducer<byte[], byte[]> active,
             OutboxBatch batch,
             SortedMap<Long, ProducerRecord<byte[], byte[]>> records)
-            throws InterruptedException, ExecutionException {
+            throws InterruptedException, ExecutionException, SQLException {
         Transaction<byte[], byte[]> transaction = active.beginTransaction().orElseThrow();
         records.values().forEach(transaction::send);
         Future<RecordMetadata> position = transaction.send(positions.recordFor(transaction.transactionalId(), batch));
         TxnError error = transaction.commit().error().orElse(null);
         if (error != null) {
+            if (error.cause() instanceof ApplicationRecoverableException) {
+                // If a takeover has fenced this producer, the heartbeat fails and reports the takeover.
+                tables.heartbeat();
+            }
             String rows = records.size() > 1 ? records.size() + " rows" : "the row with id " + batch.rows();
             throw new KafkaException(
                     "Could not send " + rows + " of " + tables.table() + " to the topics "

@@ -14,6 +14,12 @@ final class SqlErrors {
     private static final Set<String> MISSING_OBJECT_STATES =
             Set.of("42P01", "42703", "42883", "42501", "42S02", "42S03", "42S04", "42S22", "90022", "90096");
 
+    /** SQL states of H2 and MySQL for an INSERT whose values do not match the columns of its table. */
+    private static final Set<String> COLUMN_COUNT_STATES = Set.of("21S01", "21S02");
+
+    /** PostgreSQL reports a wrong number of columns as a syntax error, so only its message shows the difference. */
+    private static final String POSTGRES_COLUMN_COUNT = "more expressions than target columns";
+
     /** MySQL has no separate SQL state for a missing function or permission, only error codes. */
     private static final Set<Integer> MYSQL_MISSING_OBJECT_CODES = Set.of(1142, 1143, 1305, 1370);
 
@@ -45,9 +51,13 @@ final class SqlErrors {
     }
 
     private static boolean needsMigration(SQLException e) {
-        return (MISSING_OBJECT_STATES.contains(String.valueOf(e.getSQLState()))
-                        && CAUSED_BY_RECORD.stream().noneMatch(String.valueOf(e.getMessage())::contains))
-                || ("42000".equals(e.getSQLState()) && MYSQL_MISSING_OBJECT_CODES.contains(e.getErrorCode()));
+        String state = String.valueOf(e.getSQLState());
+        String message = String.valueOf(e.getMessage());
+        return (MISSING_OBJECT_STATES.contains(state)
+                        && CAUSED_BY_RECORD.stream().noneMatch(message::contains))
+                || (state.equals("42000") && MYSQL_MISSING_OBJECT_CODES.contains(e.getErrorCode()))
+                || COLUMN_COUNT_STATES.contains(state)
+                || (state.equals("42601") && message.contains(POSTGRES_COLUMN_COUNT));
     }
 
     /** {@return whether a table, a schema or a permission is missing} */
