@@ -3,6 +3,8 @@ package io.github.kafkatxn.spring;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
@@ -13,6 +15,8 @@ import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 /** Shows and controls the processors of this instance. It is read-only until the application grants more access. */
 @Endpoint(id = "kafkatxn", defaultAccess = Access.READ_ONLY)
 final class ProcessorsEndpoint {
+    private static final Logger LOG = LoggerFactory.getLogger(ProcessorsEndpoint.class);
+
     private final Processors processors;
 
     ProcessorsEndpoint(Processors processors) {
@@ -44,6 +48,8 @@ final class ProcessorsEndpoint {
             return processor.status();
         } catch (IllegalArgumentException | IllegalStateException e) {
             String message = String.valueOf(e.getMessage());
+            // By default, Spring Boot omits the message from the response.
+            LOG.warn("{}: the endpoint kafkatxn has rejected a request: {}", name, message);
             throw new InvalidEndpointRequestException(message, message, e);
         }
     }
