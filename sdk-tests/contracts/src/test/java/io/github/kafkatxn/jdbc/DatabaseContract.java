@@ -185,7 +185,13 @@ abstract class DatabaseContract {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"SELECT missing_function()", "INSERT INTO #applied VALUES ('a', 'for a new column')"})
+    @ValueSource(
+            strings = {
+                "SELECT missing_function()",
+                "SELECT missing_schema.some_function()",
+                "SELECT 1 FROM missing_schema.accounts",
+                "INSERT INTO #applied VALUES ('a', 'for a new column')"
+            })
     void aRecordWaitsForAMigrationOfTheApplication(String sql) throws Exception {
         AtomicInteger attempts = new AtomicInteger();
         shop.order("a", "b");

@@ -23,10 +23,26 @@ import org.apache.kafka.common.errors.TimeoutException;
 public final class OutageExceptions {
     /**
      * Classes of SQL states: connection errors, rolled back transactions (deadlocks), too few resources, a server that
-     * shuts down or starts, and a statement timeout. PostgreSQL's driver reports them with a plain
-     * {@link SQLException}.
+     * shuts down or starts, a statement timeout, and a server that is read-only during a failover. PostgreSQL's driver
+     * reports them with a plain {@link SQLException}.
      */
-    private static final List<String> SQL_STATES = List.of("08", "40", "53", "57P", "57014");
+    private static final List<String> SQL_STATES = List.of("08", "40", "53", "57P", "57014", "25006");
+
+    /** MySQL and MariaDB report these failures with a general SQL state, so only the error code identifies them. */
+    private static final Set<Integer> MYSQL_CODES = Set.of(
+            3, // cannot write a file
+            1021, // the disk is full
+            1041, // out of memory
+            1114, // the tablespace is full
+            1135, // cannot create a thread
+            1203, // too many connections of the user
+            1226, // another limit of the user
+            1290, // read-only
+            1836, // read-only
+            3024); // statement timeout
+
+    /** The error code of SIGNAL, with which a trigger or a procedure rejects a record. */
+    private static final int MYSQL_SIGNAL = 1644;
 
     /**
      * Classes of SQL states that a record's data causes: truncation, a view's check option, and SIGNAL. They are not
@@ -92,7 +108,9 @@ public final class OutageExceptions {
                 || exception instanceof TimeoutException
                 || exception instanceof DisconnectException
                 || exception instanceof ThrottlingQuotaExceededException
-                || (exception instanceof SQLTransientException temporary && !hasState(temporary, DATA_STATES))
+                || (exception instanceof SQLTransientException temporary
+                        && !hasState(temporary, DATA_STATES)
+                        && temporary.getErrorCode() != MYSQL_SIGNAL)
                 || exception instanceof SQLNonTransientConnectionException
                 || exception instanceof SQLRecoverableException
                 || isSchemaRegistryOutage(exception)
@@ -102,7 +120,17 @@ public final class OutageExceptions {
                 || isSpringDataOutage(exception)
                 || isHibernateTimeout(exception)
                 || (exception instanceof IOException && isHttpClientOutage(exception))
-                || (exception instanceof SQLException sql && (hasState(sql, SQL_STATES) || isClosedByPool(sql)));
+                || (exception instanceof SQLException sql
+                        && (hasState(sql, SQL_STATES) || isMySqlOutage(sql) || isClosedByPool(sql)));
+    }
+
+    /**
+     * {@return whether MySQL or MariaDB lacks a resource, is read-only, or has ended a slow statement}
+     *
+     * @param exception the exception; its causes are ignored
+     */
+    public static boolean isMySqlOutage(SQLException exception) {
+        return hasState(exception, List.of("HY000", "42000")) && MYSQL_CODES.contains(exception.getErrorCode());
     }
 
     /**

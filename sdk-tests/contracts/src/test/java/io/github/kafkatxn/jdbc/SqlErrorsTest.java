@@ -1,0 +1,46 @@
+package io.github.kafkatxn.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The states and codes come from MySQL 9.6 and MariaDB 10.11, which do not run in each build. */
+class SqlErrorsTest {
+
+    @ParameterizedTest
+    @CsvSource({
+        "Record has changed since last read, HY000, 1020, true",
+        "NOWAIT is set, HY000, 3572, true",
+        "The table is full, HY000, 1114, false",
+        "maximum statement execution time exceeded, HY000, 3024, false",
+        "running with the --read-only option, HY000, 1290, false",
+        "Unknown database, 42000, 1049, false",
+        "View references invalid table, HY000, 1356, false",
+        "The user specified as a definer does not exist, HY000, 1449, false"
+    })
+    void aFailureOfTheDatabaseDoesNotBlameTheRecord(String message, String state, int code, boolean conflict) {
+        var thrown = new SQLException(message, state, code);
+
+        assertThat(SqlErrors.isTemporary(thrown)).isTrue();
+        assertThat(SqlErrors.isConflict(thrown)).isEqualTo(conflict);
+    }
+
+    @Test
+    void aLimitOfConnectionsIsNotAMissingTable() {
+        var limit = new SQLException("User has exceeded the max_user_connections resource", "42000", 1226);
+
+        assertThat(SqlErrors.isMissingTable(
+                        new SQLTransientConnectionException("Connection is not available", "42000", limit)))
+                .isFalse();
+    }
+
+    @Test
+    void aSignalWithItsOwnStateBlamesTheRecord() {
+        assertThat(SqlErrors.isTemporary(new SQLTransientConnectionException("no credit", "50001", 1644)))
+                .isFalse();
+    }
+}
