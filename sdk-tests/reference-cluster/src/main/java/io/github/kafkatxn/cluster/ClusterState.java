@@ -153,7 +153,8 @@ public final class ClusterState {
         return inLog(
                 partition,
                 led -> TopicRecords.read(
-                        led.log(), partition.partition(), led.log().endOffset() - count));
+                                led.log(), partition.partition(), led.log().endOffset() - count)
+                        .toList());
     }
 
     /** {@return all groups, sorted by id} */

@@ -58,18 +58,13 @@ public final class ReferenceCluster implements AutoCloseable {
         this.faults = new Faults(settings.nodes(), this::image);
         LogHandover logs = new LogHandover();
         this.archive = settings.data().map(folder -> new ClusterArchive(folder, controller, logs));
-        Node.Shared shared = new Node.Shared(
-                controller,
-                logs,
-                clock,
-                new NodeSettings(settings.nodeProperties()),
-                settings.address(),
-                faults,
-                faults::steps);
+        NodeSettings nodeSettings = new NodeSettings(settings.nodeProperties());
+        Node.Shared shared =
+                new Node.Shared(controller, logs, clock, nodeSettings, settings.address(), faults, faults::steps);
         this.nodes = new RunningNodes(
                 settings.nodes(), settings.address().advertisedHost(), id -> new Node(id, shared, settings.caps(id)));
         this.state = new ClusterState(this, this::inspectLeader);
-        this.topicRecords = new TopicRecords(controller, this::inspectLeader, state);
+        this.topicRecords = new TopicRecords(controller, this::inspectLeader, state, nodeSettings);
     }
 
     /** {@return a running cluster with one node and default settings} */
@@ -93,6 +88,13 @@ public final class ReferenceCluster implements AutoCloseable {
         } catch (RuntimeException e) {
             cluster.close();
             throw e;
+        } catch (NoClassDefFoundError e) {
+            cluster.close();
+            throw new IllegalStateException(
+                    "kafka-txn-test needs kafka-clients 4.4, but cannot find the class " + e.getMessage()
+                            + ". If your project uses another version, for example because Spring Boot or Quarkus"
+                            + " manages it, depend on kafka-txn-cluster instead of kafka-txn-test",
+                    e);
         }
         return cluster;
     }
@@ -247,7 +249,8 @@ public final class ReferenceCluster implements AutoCloseable {
     }
 
     /**
-     * Creates topics with one replica. Does not change topics that exist already.
+     * Creates topics. Does not change topics that exist already. The node properties {@code num.partitions} and
+     * {@code default.replication.factor} apply; both are 1 by default.
      *
      * @param topics the names, each with the number of partitions if there are several, for example {@code "orders:4"}
      */
@@ -301,12 +304,14 @@ public final class ReferenceCluster implements AutoCloseable {
     /**
      * Waits until a consumer group has committed offsets after all committed records of its topics, or a share group
      * has acknowledged or skipped all of them; see {@link #configureShareGroup}. Throws an {@link AssertionError} after
-     * 60 seconds.
+     * 60 seconds. If your own producer writes the records, wait for the result of {@code send} first.
      *
      * @param group the group id; the group may join later
+     * @param topics existing topics that count even before a member subscribes to them. Name them if the members of the
+     *     group read different topics, because one member may join long before the others
      */
-    public void awaitLagZero(String group) {
-        topicRecords.awaitLagZero(group);
+    public void awaitLagZero(String group, String... topics) {
+        topicRecords.awaitLagZero(group, Set.copyOf(List.of(topics)));
     }
 
     /** {@return the transactions, producers, transaction markers and offsets that the nodes know} */

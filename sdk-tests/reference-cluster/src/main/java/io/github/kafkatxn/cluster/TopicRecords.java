@@ -7,6 +7,7 @@ import io.github.kafkatxn.cluster.internal.log.VerificationGuard;
 import io.github.kafkatxn.cluster.internal.metadata.ClusterImage;
 import io.github.kafkatxn.cluster.internal.metadata.Controller;
 import io.github.kafkatxn.cluster.internal.metadata.InternalTopics;
+import io.github.kafkatxn.cluster.internal.metadata.NodeSettings;
 import io.github.kafkatxn.cluster.internal.metadata.TopicInfo;
 import io.github.kafkatxn.cluster.internal.net.ControllerThread;
 import io.github.kafkatxn.cluster.internal.share.SharePartition;
@@ -20,6 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
@@ -29,7 +32,6 @@ import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
-import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
@@ -46,8 +48,10 @@ final class TopicRecords {
     private final ControllerThread controller;
     private final ClusterState.Leaders leaders;
     private final ClusterState state;
+    private final NodeSettings settings;
 
-    TopicRecords(ControllerThread controller, ClusterState.Leaders leaders, ClusterState state) {
+    TopicRecords(ControllerThread controller, ClusterState.Leaders leaders, ClusterState state, NodeSettings settings) {
+        this.settings = settings;
         this.controller = controller;
         this.leaders = leaders;
         this.state = state;
@@ -77,14 +81,18 @@ final class TopicRecords {
     }
 
     /** Creates a topic if it does not exist. 0 partitions mean that the caller does not care. */
-    private static void create(Controller controller, String name, int partitions) {
+    private void create(Controller controller, String name, int partitions) {
         int existing = controller
                 .image()
                 .topic(name)
                 .map(topic -> topic.partitions().size())
                 .orElse(0);
         if (existing == 0) {
-            controller.createTopic(name, Math.max(1, partitions), 1, Map.of());
+            controller.createTopic(
+                    name,
+                    partitions > 0 ? partitions : Math.toIntExact(settings.number("num.partitions")),
+                    Math.toIntExact(settings.number("default.replication.factor")),
+                    Map.of());
         } else if (partitions > 0 && partitions != existing) {
             throw new IllegalArgumentException(
                     "topic " + name + " exists with " + existing + " partitions, not " + partitions);
@@ -116,45 +124,44 @@ final class TopicRecords {
         awaitMarkers(System.nanoTime(), MARKER_WAIT);
         List<TopicRecord> records = new ArrayList<>();
         for (int partition = 0; partition < require(topic).partitions().size(); partition++) {
-            records.addAll(committed(new TopicPartition(topic, partition), 0));
+            records.addAll(committed(new TopicPartition(topic, partition), 0, Integer.MAX_VALUE));
         }
         return records;
     }
 
-    private List<TopicRecord> committed(TopicPartition partition, long from) {
+    private List<TopicRecord> committed(TopicPartition partition, long from, int limit) {
         return state.inLog(
                 partition,
-                led -> read(led.log(), partition.partition(), from).stream()
-                        .filter(record -> record.status() == TopicRecord.Status.COMMITTED
-                                && record.offset() < led.lastStableOffset())
+                led -> read(led.log(), partition.partition(), from)
+                        .takeWhile(record -> record.offset() < led.lastStableOffset())
+                        .filter(record -> record.status() == TopicRecord.Status.COMMITTED)
+                        .limit(limit)
                         .toList());
     }
 
-    /** {@return all records from an offset on, in all transactions} */
-    static List<TopicRecord> read(PartitionLog log, int partition, long from) {
-        List<TopicRecord> records = new ArrayList<>();
+    /** {@return all records from an offset on, in all transactions} Use the stream only on the thread of the node. */
+    static Stream<TopicRecord> read(PartitionLog log, int partition, long from) {
         long first = Math.max(from, log.startOffset());
-        for (RecordBatch batch : log.batches(first)) {
-            if (batch.isControlBatch()) {
-                continue;
-            }
-            TopicRecord.Status status = log.isOpen(batch)
-                    ? TopicRecord.Status.OPEN
-                    : log.isAborted(batch) ? TopicRecord.Status.ABORTED : TopicRecord.Status.COMMITTED;
-            for (Record record : batch) {
-                if (record.offset() >= first) {
-                    records.add(decode(partition, record, status));
-                }
-            }
-        }
-        return records;
+        return StreamSupport.stream(log.batches(first).spliterator(), false)
+                .filter(batch -> !batch.isControlBatch())
+                .mapMulti((batch, records) -> {
+                    TopicRecord.Status status = log.isOpen(batch)
+                            ? TopicRecord.Status.OPEN
+                            : log.isAborted(batch) ? TopicRecord.Status.ABORTED : TopicRecord.Status.COMMITTED;
+                    for (Record record : batch) {
+                        if (record.offset() >= first) {
+                            records.accept(decode(partition, record, status));
+                        }
+                    }
+                });
     }
 
-    synchronized void awaitLagZero(String group) {
+    synchronized void awaitLagZero(String group, Set<String> topics) {
+        topics.forEach(this::require);
         long start = System.nanoTime();
         // A commit returns before its markers make the input records visible.
         awaitMarkers(start, MAX_WAIT);
-        Map<TopicPartition, Integer> lag = lag(group);
+        Map<TopicPartition, Integer> lag = lag(group, topics, 1);
         while (lag.isEmpty() || lag.values().stream().anyMatch(records -> records > 0)) {
             if (System.nanoTime() - start > MAX_WAIT.toNanos()) {
                 throw new AssertionError(
@@ -166,10 +173,11 @@ final class TopicRecords {
                                         + state.groups().stream()
                                                 .map(ClusterState.Group::id)
                                                 .toList()
-                                : "group " + group + " still has unprocessed records after " + MAX_WAIT + ": " + lag);
+                                : "group " + group + " still has unprocessed records after " + MAX_WAIT + ": "
+                                        + lag(group, topics, Integer.MAX_VALUE));
             }
             pause();
-            lag = lag(group);
+            lag = lag(group, topics, 1);
         }
         // The marker for the offsets can arrive before the markers for the outputs.
         awaitMarkers(start, MAX_WAIT);
@@ -194,8 +202,11 @@ final class TopicRecords {
 
     /**
      * {@return the number of records that the group has not committed, by partition; empty if there is no such group}
+     *
+     * @param named topics that count even if no member has subscribed to them
+     * @param limit where to stop counting in each partition
      */
-    private Map<TopicPartition, Integer> lag(String group) {
+    private Map<TopicPartition, Integer> lag(String group, Set<String> named, int limit) {
         ClusterImage image = controller.call(Controller::image);
         Map<TopicPartition, Integer> lag = new LinkedHashMap<>();
         if (image.topic(InternalTopics.OFFSETS).isEmpty()) {
@@ -206,7 +217,7 @@ final class TopicRecords {
         List<TopicInfo> topics = state.inGroup(
                 group,
                 shard -> image.topics().stream()
-                        .filter(topic -> shard.reads(group, topic.name()))
+                        .filter(topic -> named.contains(topic.name()) || shard.reads(group, topic.name()))
                         .toList());
         for (TopicInfo topic : topics) {
             for (int i = 0; i < topic.partitions().size(); i++) {
@@ -214,7 +225,10 @@ final class TopicRecords {
                 ClusterState.Offset offset = offsets.get(partition);
                 lag.put(
                         partition,
-                        committed(partition, offset == null ? shareStart(group, topic, partition) : offset.offset())
+                        committed(
+                                        partition,
+                                        offset == null ? shareStart(group, topic, partition) : offset.offset(),
+                                        limit)
                                 .size());
             }
         }

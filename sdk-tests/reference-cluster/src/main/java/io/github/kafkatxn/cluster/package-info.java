@@ -11,6 +11,7 @@
  *       retention, compaction or tiered storage.
  *   <li>Replication: there are no followers. A new leader always has the complete log, so no record is lost and there
  *       are no unclean elections. An append never fails because of missing replicas. Partitions cannot be reassigned.
+ *   <li>Transaction markers wait for a partition without a leader. Apache Kafka 4.4.0 skips them (KAFKA-20734).
  *   <li>Internal topics have one replica on each running node, at most three. This cannot be configured.
  *   <li>{@code __consumer_offsets} and {@code __transaction_state} have Kafka's record format. Tools can read the epoch
  *       of a share group or a group with the consumer protocol, but not its members. {@code __share_group_state} has

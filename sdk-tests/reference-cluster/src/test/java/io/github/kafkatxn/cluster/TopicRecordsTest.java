@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
@@ -88,12 +89,43 @@ class TopicRecordsTest {
     }
 
     @Test
+    @WithKafka(
+            nodes = 2,
+            properties = {"num.partitions=4", "default.replication.factor=2"})
+    void newTopicsFollowTheNodeProperties(ReferenceCluster kafka) {
+        kafka.createTopics("a");
+
+        kafka.stopNode(kafka.leader(new TopicPartition("a", 3)));
+
+        assertThat(kafka.records("a")).isEmpty();
+    }
+
+    @Test
+    void awaitLagZeroWaitsForANamedTopicThatNoMemberReadsYet(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("a", "b");
+        kafka.produce("a", null, "first");
+        kafka.produce("b", null, "second");
+        commitAll(kafka, "a", 1);
+        FutureTask<Set<TopicPartition>> committed = new FutureTask<>(() -> {
+            kafka.awaitLagZero("g", "b");
+            return kafka.state().offsets("g").keySet();
+        });
+        Thread caller = new Thread(committed);
+        caller.start();
+        await().atMost(Duration.ofSeconds(60)).until(() -> committed.isDone() || isIn(caller, "timedWait"));
+
+        commitAll(kafka, "b", 1);
+
+        assertThat(committed.get()).contains(new TopicPartition("b", 0));
+    }
+
+    @Test
     void awaitLagZeroWaitsForAGroupThatJoinsLater(ReferenceCluster kafka) throws InterruptedException {
         kafka.createTopics("a:3");
         for (int i = 0; i < 10; i++) {
             kafka.produce("a", "key-" + i, "v");
         }
-        Thread group = new Thread(() -> commitAll(kafka, 10));
+        Thread group = new Thread(() -> commitAll(kafka, "a", 10));
         group.start();
 
         kafka.awaitLagZero("g");
@@ -140,7 +172,7 @@ class TopicRecordsTest {
     void awaitLagZeroWaitsForTheMarkersOfTheInputs(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("a");
         kafka.produce("a", null, "first");
-        commitAll(kafka, 1);
+        commitAll(kafka, "a", 1);
         FaultRule marker =
                 kafka.faults().on(ApiKey.WRITE_TXN_MARKERS).topic("a").hold();
         try (var producer = producer(kafka, Map.of("transactional.id", "t"))) {
@@ -160,7 +192,7 @@ class TopicRecordsTest {
         await().atMost(Duration.ofSeconds(60)).until(() -> offsets.isDone() || isIn(caller, "timedWait"));
         marker.release();
         await().atMost(Duration.ofSeconds(60)).until(() -> !isIn(caller, "awaitMarkers"));
-        commitAll(kafka, 1);
+        commitAll(kafka, "a", 1);
 
         assertThat(offsets.get().get(0).offset()).isGreaterThan(1);
     }
@@ -194,11 +226,11 @@ class TopicRecordsTest {
         return new KafkaProducer<>(all, new StringSerializer(), new StringSerializer());
     }
 
-    private static void commitAll(ReferenceCluster kafka, int records) {
+    private static void commitAll(ReferenceCluster kafka, String topic, int records) {
         Map<String, Object> properties =
                 Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "g", "auto.offset.reset", "earliest");
         try (var consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer())) {
-            consumer.subscribe(List.of("a"));
+            consumer.subscribe(List.of(topic));
             for (int read = 0; read < records; ) {
                 read += consumer.poll(Duration.ofSeconds(1)).count();
             }

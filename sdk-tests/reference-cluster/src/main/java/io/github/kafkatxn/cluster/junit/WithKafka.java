@@ -22,7 +22,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *
  * <p>Tests, {@code @BeforeEach} and {@code @AfterEach} methods can have the cluster as a parameter. It starts within a
  * few milliseconds and is closed after the test. A test fails if one of its planned faults never happened, or if the
- * cluster does not close.
+ * cluster does not close. Close your Kafka clients in the test or in an {@code @AfterEach} method. JUnit closes
+ * {@code @AutoClose} fields after the cluster, and a consumer then waits 30 seconds.
  *
  * <p>{@link KafkaExtension} accepts settings that this annotation does not have.
  */
