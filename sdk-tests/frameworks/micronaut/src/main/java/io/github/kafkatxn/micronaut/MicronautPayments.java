@@ -2,6 +2,7 @@ package io.github.kafkatxn.micronaut;
 
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Topic;
+import io.github.kafkatxn.result.PreflightProblem;
 import io.micronaut.context.annotation.Property;
 import io.micronaut.context.event.ShutdownEvent;
 import io.micronaut.context.event.StartupEvent;
@@ -33,7 +34,10 @@ class MicronautPayments implements HealthIndicator {
 
     @EventListener
     void start(StartupEvent event) {
-        processor.preflight(Duration.ofSeconds(10), List.of(PAYMENTS.name()));
+        var problems = processor.preflight(Duration.ofSeconds(10), List.of(PAYMENTS.name()));
+        if (problems.stream().anyMatch(problem -> problem.severity() == PreflightProblem.Severity.ERROR)) {
+            throw new IllegalStateException("The processor cannot work: " + problems);
+        }
         processor.start();
     }
 

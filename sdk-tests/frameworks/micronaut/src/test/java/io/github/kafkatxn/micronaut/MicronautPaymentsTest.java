@@ -1,6 +1,7 @@
 package io.github.kafkatxn.micronaut;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
@@ -31,5 +32,12 @@ class MicronautPaymentsTest {
 
         assertThat(kafka.records("payments")).extracting(TopicRecord::value).containsExactly("paid 100 EUR");
         assertThat(Mono.from(payments.getResult()).block().getStatus()).isEqualTo(HealthStatus.DOWN);
+    }
+
+    @Test
+    @WithKafka
+    void aMissingTopicFailsTheStart(ReferenceCluster kafka) {
+        assertThatThrownBy(() -> ApplicationContext.run(Map.of("kafka.bootstrap.servers", kafka.bootstrapServers())))
+                .hasStackTraceContaining("The topic orders does not exist");
     }
 }

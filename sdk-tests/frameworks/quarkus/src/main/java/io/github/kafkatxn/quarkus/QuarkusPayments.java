@@ -2,6 +2,7 @@ package io.github.kafkatxn.quarkus;
 
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Topic;
+import io.github.kafkatxn.result.PreflightProblem;
 import io.quarkus.runtime.ShutdownEvent;
 import io.quarkus.runtime.StartupEvent;
 import jakarta.enterprise.event.Observes;
@@ -31,7 +32,10 @@ class QuarkusPayments implements HealthCheck {
     }
 
     void start(@Observes StartupEvent event) {
-        processor.preflight(Duration.ofSeconds(10), List.of(PAYMENTS.name()));
+        var problems = processor.preflight(Duration.ofSeconds(10), List.of(PAYMENTS.name()));
+        if (problems.stream().anyMatch(problem -> problem.severity() == PreflightProblem.Severity.ERROR)) {
+            throw new IllegalStateException("The processor cannot work: " + problems);
+        }
         processor.start();
     }
 
