@@ -57,9 +57,9 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
      * stops at its first problem. The check uses an admin client of its own, and writes no records.
      *
      * <p>Errors are missing topics, missing ACLs, and a {@code transaction.timeout.ms} above the maximum of the
-     * brokers. Warnings are {@code min.insync.replicas=1} of a topic that the processor writes, and brokers without
-     * transaction version 2. The check can read {@code min.insync.replicas} only with the ACL DescribeConfigs. If the
-     * group does not exist yet, the check verifies only the ACL Describe for it, not Read.
+     * brokers. Warnings are a single replica or {@code min.insync.replicas=1} of a topic that the processor writes, and
+     * brokers without transaction version 2. The check can read {@code min.insync.replicas} only with the ACL
+     * DescribeConfigs. If the group does not exist yet, the check verifies only the ACL Describe for it, not Read.
      *
      * @param timeout how long to wait for the brokers in total, from 1 ms to 1 hour. After the timeout or an interrupt,
      *     a warning names each part that was not checked

@@ -151,10 +151,10 @@ public final class ApacheKafka implements AutoCloseable {
     /**
      * Kills the broker (SIGKILL), also a paused one, and waits for its process to end. This takes some milliseconds.
      *
-     * <p>A producer's commit returns before the coordinator has written the commit markers. If the test kills the
-     * leader of a partition in between, and no other broker takes over, the transaction can stay open in that partition
-     * for ever: the coordinator of Kafka 4.4.0 treats a partition without a leader as deleted and skips its marker. To
-     * avoid this, read the records with {@code read_committed} before the kill.
+     * <p>A producer's commit returns before the coordinator has written the commit markers. If the test kills or stops
+     * the leader of a partition in between, and no other broker takes over, the transaction can stay open in that
+     * partition for ever: the coordinator of Kafka 4.4.0 treats a partition without a leader as deleted and skips its
+     * marker (KAFKA-20734). To avoid this, read the records with {@code read_committed} before the kill.
      */
     public void kill(int id) {
         nodes.broker(id).kill();

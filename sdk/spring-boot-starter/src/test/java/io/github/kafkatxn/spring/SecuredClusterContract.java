@@ -73,7 +73,7 @@ abstract class SecuredClusterContract {
         asWorker(PAY)
                 .withPropertyValues("spring.application.name=payments", PREFIX + "output-topics=payments")
                 .run(context -> {
-                    awaitProblems(context);
+                    awaitProblems(context, "WARNING: The topic payments has only one replica");
                     payments(context).restart();
                     TransactionPool<String, String> pool = context.getBean(TransactionPool.class);
 
@@ -131,7 +131,7 @@ abstract class SecuredClusterContract {
                         "ERROR: The topic own-input does not exist",
                         "ERROR: The topic own-output does not exist",
                         "ERROR: transaction.timeout.ms=960000 is above transaction.max.timeout.ms",
-                        "WARNING: The topic own-weak has min.insync.replicas=1"));
+                        "WARNING: The topic own-weak has only one replica"));
     }
 
     @Test

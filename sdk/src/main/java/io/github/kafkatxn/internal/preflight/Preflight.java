@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
@@ -24,6 +25,7 @@ import org.apache.kafka.clients.admin.DescribeShareGroupsOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.FenceProducersOptions;
 import org.apache.kafka.clients.admin.FinalizedVersionRange;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.acl.AclOperation;
@@ -93,10 +95,9 @@ public final class Preflight {
             step("the topic " + topic, () -> checkTopic(topic, AclOperation.READ));
         }
         for (String topic : new TreeSet<>(needs.outputTopics())) {
-            step("the topic " + topic, () -> {
-                checkTopic(topic, AclOperation.WRITE);
-                checkReplicas(topic);
-            });
+            step(
+                    "the topic " + topic,
+                    () -> checkTopic(topic, AclOperation.WRITE).ifPresent(this::checkReplicas));
         }
         step("the group " + needs.groupId(), this::checkGroup);
         step("the transactional ids", this::checkTransactions);
@@ -128,20 +129,34 @@ public final class Preflight {
         }
     }
 
-    private void checkTopic(String topic, AclOperation operation) {
+    /** {@return the topic, if the principal can describe it} */
+    private Optional<TopicDescription> checkTopic(String topic, AclOperation operation) {
         var options = new DescribeTopicsOptions().includeAuthorizedOperations(true);
         try {
-            get(admin.describeTopics(List.of(topic), options).allTopicNames())
-                    .values()
-                    .forEach(found -> require(operation, found.authorizedOperations(), "the topic " + topic));
+            Optional<TopicDescription> described = Optional.ofNullable(
+                    get(admin.describeTopics(List.of(topic), options).allTopicNames())
+                            .get(topic));
+            described.ifPresent(found -> require(operation, found.authorizedOperations(), "the topic " + topic));
+            return described;
         } catch (AuthorizationException e) {
             missingAcl(operation, "the topic " + topic);
         } catch (UnknownTopicOrPartitionException | InvalidTopicException e) {
             report(Severity.ERROR, "The topic " + topic + " does not exist. Create it, or correct the name");
         }
+        return Optional.empty();
     }
 
-    private void checkReplicas(String topic) {
+    private void checkReplicas(TopicDescription described) {
+        String topic = described.name();
+        if (described.partitions().stream()
+                .anyMatch(partition -> partition.replicas().size() == 1)) {
+            report(
+                    Severity.WARNING,
+                    "The topic " + topic + " has only one replica. With Apache Kafka 4.3.0 and 4.4.0, a normal restart"
+                            + " of its broker can then lose or duplicate records (KAFKA-20734). In production, use 3"
+                            + " replicas and min.insync.replicas=2");
+            return;
+        }
         ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
         try {
             Config config = get(admin.describeConfigs(List.of(resource)).all()).get(resource);
@@ -152,8 +167,8 @@ public final class Preflight {
                         "The topic " + topic + " has min.insync.replicas=1, so the failure of one broker can lose"
                                 + " committed records. Use 3 replicas and min.insync.replicas=2");
             }
-        } catch (AuthorizationException | UnknownTopicOrPartitionException | InvalidTopicException e) {
-            // A processor does not need the ACL DescribeConfigs, and checkTopic reports a missing topic.
+        } catch (AuthorizationException e) {
+            // A processor does not need the ACL DescribeConfigs.
         }
     }
 

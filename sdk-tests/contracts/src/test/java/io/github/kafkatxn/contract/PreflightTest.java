@@ -1,0 +1,43 @@
+package io.github.kafkatxn.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.Topic;
+import io.github.kafkatxn.result.PreflightProblem;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.api.Test;
+
+class PreflightTest {
+
+    @Test
+    @WithKafka(nodes = 3)
+    void anOutputTopicWithTooFewReplicasCausesAWarning(ReferenceCluster kafka) throws Exception {
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()))) {
+            admin.createTopics(List.of(topic("one", 1, 2), topic("weak", 3, 1), topic("safe", 3, 2)))
+                    .all()
+                    .get();
+        }
+        kafka.createTopics("orders");
+        var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "payments")
+                .on(Topic.of("orders", Serdes::String, Serdes::String), (order, outputs) -> {})
+                .build();
+
+        assertThat(processor.preflight(Duration.ofSeconds(60), List.of("one", "weak", "safe")))
+                .extracting(PreflightProblem::message)
+                .satisfiesExactly(
+                        problem -> assertThat(problem).contains("one has only one replica"),
+                        problem -> assertThat(problem).contains("weak has min.insync.replicas=1"));
+    }
+
+    private static NewTopic topic(String name, int replicas, int inSync) {
+        return new NewTopic(name, 1, (short) replicas).configs(Map.of("min.insync.replicas", Integer.toString(inSync)));
+    }
+}
