@@ -37,7 +37,9 @@ groups:
           severity: warning
         annotations:
           summary: The lag of the processor {{ $labels.processor }} has grown to {{ $value }}.
-          description: If there is no outage, increase parallelism or start more instances.
+          description: >-
+            Look for an outage, and for a transaction that stays open on the input topic. Otherwise increase
+            parallelism or start more instances.
       - alert: KafkaTxnOutage
         expr: kafka_txn_outages_running_lanes > 0
         for: 5m
@@ -50,7 +52,8 @@ groups:
         # The second part finds dead letters that a new instance wrote before its first scrape.
         expr: >-
           increase(kafka_txn_dead_letters_records_total[10m]) > 0
-          or (kafka_txn_dead_letters_records_total > 0 unless kafka_txn_dead_letters_records_total offset 10m)
+          or (kafka_txn_dead_letters_records_total > 0
+          unless last_over_time(kafka_txn_dead_letters_records_total[1h] offset 10m))
         labels:
           severity: warning
         annotations:
@@ -61,7 +64,7 @@ groups:
         expr: >-
           increase(kafka_txn_position_resets_partitions_total[10m]) > 0
           or (kafka_txn_position_resets_partitions_total > 0
-          unless kafka_txn_position_resets_partitions_total offset 10m)
+          unless last_over_time(kafka_txn_position_resets_partitions_total[1h] offset 10m))
         labels:
           severity: critical
         annotations:
