@@ -132,7 +132,7 @@ final class AdminQueries implements AutoCloseable {
      * thousands of metadata requests per second.
      */
     Map<TopicPartition, CompletableFuture<Long>> offsetsOfLeaders(
-            Collection<TopicPartition> partitions, OffsetSpec spec) {
+            Collection<TopicPartition> partitions, OffsetSpec spec, IsolationLevel isolation) {
         Map<String, List<TopicPartition>> byTopic =
                 partitions.stream().collect(Collectors.groupingBy(TopicPartition::topic));
         Map<TopicPartition, CompletableFuture<Long>> futures = new HashMap<>();
@@ -144,7 +144,8 @@ final class AdminQueries implements AutoCloseable {
                             asked.stream()
                                     .filter(partition -> Leaders.hasLeader(described, partition.partition()))
                                     .toList(),
-                            spec));
+                            spec,
+                            isolation));
             asked.forEach(partition -> futures.put(
                     partition,
                     offsets.thenCompose(all -> all.getOrDefault(
@@ -155,11 +156,12 @@ final class AdminQueries implements AutoCloseable {
         return futures;
     }
 
-    /** Asks for offsets as a read_committed consumer sees them. Does not wait for the responses. */
-    Map<TopicPartition, CompletableFuture<Long>> offsets(Collection<TopicPartition> partitions, OffsetSpec spec) {
+    /** Asks for offsets. Does not wait for the responses. */
+    Map<TopicPartition, CompletableFuture<Long>> offsets(
+            Collection<TopicPartition> partitions, OffsetSpec spec, IsolationLevel isolation) {
         Map<TopicPartition, OffsetSpec> specs = new HashMap<>();
         partitions.forEach(partition -> specs.put(partition, spec));
-        ListOffsetsResult answer = client().listOffsets(specs, new ListOffsetsOptions(IsolationLevel.READ_COMMITTED));
+        ListOffsetsResult answer = client().listOffsets(specs, new ListOffsetsOptions(isolation));
         Map<TopicPartition, CompletableFuture<Long>> futures = new HashMap<>();
         partitions.forEach(partition -> futures.put(
                 partition,

@@ -55,7 +55,7 @@ public final class ExactlyOnceProcessor extends Processor {
 
     /**
      * {@return the offset of the first record that is not committed, for each partition of this instance} A partition
-     * is missing until this instance has read from it, or has chosen its first offset. Does not ask a broker.
+     * without new records can be missing for about 10 seconds after its assignment. Does not ask a broker.
      */
     public Map<TopicPartition, Long> positions() {
         Map<TopicPartition, Long> positions = new HashMap<>();

@@ -64,6 +64,9 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     /** The beginning of the message if a call of the consumer names a partition that it has lost. */
     private static final String NOT_ASSIGNED = "No current assignment for partition";
 
+    private static final Duration FIRST_IDLE_CHECK = Duration.ofSeconds(10);
+    private static final Duration IDLE_CHECK_INTERVAL = Duration.ofMinutes(1);
+
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration LONGEST_RELEASE = Duration.ofSeconds(30);
@@ -87,6 +90,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     private final GroupLag lag;
     private long failingSince;
     private long nextCheck = System.nanoTime();
+    private long nextIdleCheck = System.nanoTime();
     private boolean closing;
 
     GroupInput(Lane lane) throws InterruptedException {
@@ -157,8 +161,37 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     private void read(Duration timeout) {
         try {
             add(consumer.poll(timeout));
+            checkIdlePartitions();
         } catch (InvalidOffsetException e) {
             resetPositions(e);
+        }
+    }
+
+    /**
+     * Stores the positions of partitions that have returned nothing yet, so that their lag is known. Warns if a
+     * position is missing, because the consumer reports this only at INFO.
+     */
+    private void checkIdlePartitions() {
+        if (System.nanoTime() - nextIdleCheck < 0) {
+            return;
+        }
+        nextIdleCheck = System.nanoTime() + IDLE_CHECK_INTERVAL.toNanos();
+        for (PartitionQueue queue : List.copyOf(queues.values())) {
+            try {
+                if (queue.polls.get() == 0 && isReadable(queue)) {
+                    queue.idlePosition = consumer.position(queue.partition, Duration.ZERO);
+                }
+            } catch (TimeoutException e) {
+                LOG.warn(
+                        "{}: cannot read {} yet, because the consumer has no position. Probably an earlier member of"
+                                + " the group has left a transaction open. The broker aborts it after the"
+                                + " transaction.timeout.ms of that member",
+                        lane,
+                        queue);
+                return;
+            } catch (IllegalStateException e) {
+                LOG.debug("{}: the next poll will report a lost partition", lane, e);
+            }
         }
     }
 
@@ -230,6 +263,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     @Override
     public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
         LOG.info("{}: assigned {}", lane, partitions);
+        nextIdleCheck = System.nanoTime() + FIRST_IDLE_CHECK.toNanos();
         updateGroupMetadata();
         Set<String> topics = partitions.stream().map(TopicPartition::topic).collect(Collectors.toSet());
         Map<String, Optional<Uuid>> ids =

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
@@ -64,7 +65,8 @@ final class GroupLag {
         long lag = lane.commits.lag(ends);
         lane.notifyListeners(listener -> listener.onLag(lane.number, lag));
         try {
-            requested = lane.cluster.offsetsOfLeaders(partitions, OffsetSpec.latest());
+            // Otherwise a hanging transaction on an input topic would hide all later records.
+            requested = lane.cluster.offsetsOfLeaders(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
         } catch (KafkaException e) {
             LOG.debug("{}: cannot ask for the ends of the partitions", lane, e);
         }

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigException;
 
@@ -46,15 +47,18 @@ final class OffsetReset {
                     + " have no valid committed offset. Set the offsets with kafka-consumer-groups.sh --reset-offsets");
         }
         Map<TopicPartition, CompletableFuture<Long>> offsets = cluster.offsetsOfLeaders(
-                partitions, policy.equals("earliest") ? OffsetSpec.earliest() : OffsetSpec.latest());
+                partitions,
+                policy.equals("earliest") ? OffsetSpec.earliest() : OffsetSpec.latest(),
+                IsolationLevel.READ_COMMITTED);
         if (policy.startsWith(BY_DURATION)) {
             OffsetSpec time = OffsetSpec.forTimestamp(
                     Math.max(0, System.currentTimeMillis() - TimeUnit.MILLISECONDS.convert(age())));
             // Fetch the end offset before the offset for the timestamp. Otherwise the lane would skip a record that
             // arrives between the two requests.
-            offsets.replaceAll((partition, end) -> end.thenCompose(last -> cluster.offsets(Set.of(partition), time)
-                    .getOrDefault(partition, end)
-                    .thenApply(found -> found < 0 ? last : found)));
+            offsets.replaceAll((partition, end) ->
+                    end.thenCompose(last -> cluster.offsets(Set.of(partition), time, IsolationLevel.READ_COMMITTED)
+                            .getOrDefault(partition, end)
+                            .thenApply(found -> found < 0 ? last : found)));
         }
         return offsets;
     }

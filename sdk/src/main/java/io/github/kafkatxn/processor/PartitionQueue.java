@@ -58,6 +58,9 @@ final class PartitionQueue {
     /** The last offset that this lane has committed, or -1. */
     volatile long committed = -1;
 
+    /** The position of the consumer while no poll has returned anything for this partition, or -1. */
+    volatile long idlePosition = -1;
+
     /** The number of polls that have returned records of this partition, or a new position. */
     final AtomicInteger polls = new AtomicInteger();
 
@@ -200,7 +203,9 @@ final class PartitionQueue {
 
     /** {@return the offset of the oldest record that is not committed, or the position if there is none} */
     long offset() {
-        return first != null ? first.input.offset() : position != null ? position.offset() : committed;
+        return first != null
+                ? first.input.offset()
+                : position != null ? position.offset() : Math.max(committed, idlePosition);
     }
 
     @Override

@@ -83,7 +83,9 @@ final class ConfigurationAdvice {
         } else if (cause instanceof InvalidGroupIdException) {
             return "group.id";
         } else if (cause instanceof InconsistentGroupProtocolException) {
-            return "group.id if a share group has this id, or else partition.assignment.strategy";
+            return "the members of the group (stop other applications that use it, such as Kafka Streams, and wait for"
+                    + " their session.timeout.ms), or else partition.assignment.strategy. Only if a share group has this id,"
+                    + " change group.id";
         } else if (cause instanceof SerializationException) {
             return operation == Operation.POLL ? "the deserializer" : "the serializer or the partitioner";
         } else if (cause instanceof FencedInstanceIdException || cause instanceof UnreleasedInstanceIdException) {

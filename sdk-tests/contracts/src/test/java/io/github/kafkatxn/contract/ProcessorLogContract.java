@@ -10,9 +10,17 @@ import io.github.kafkatxn.processor.StopReason.Kind;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The log names each failed record once, with its cause. */
 abstract class ProcessorLogContract extends ProcessorContract {
@@ -184,5 +192,41 @@ abstract class ProcessorLogContract extends ProcessorContract {
                     .contains("attempt 5 of 100");
             assertThat(log.lines(EXCEPTION)).hasSize(1);
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Protocol.class)
+    void aPartitionThatWaitsForAnOpenTransactionIsLogged(Protocol protocol) {
+        Topics topics = topics(1);
+        feedUniqueKeys(topics, 0, 2);
+        Map<String, Object> properties = Map.of(
+                "bootstrap.servers",
+                bootstrapServers(),
+                "group.id",
+                topics.group(),
+                "transactional.id",
+                topics.group() + "-old",
+                "transaction.timeout.ms",
+                300_000);
+        try (CapturedLog log = new CapturedLog();
+                var consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
+                var old = new KafkaProducer<>(properties, new StringSerializer(), new StringSerializer())) {
+            old.initTransactions();
+            old.beginTransaction();
+            old.sendOffsetsToTransaction(
+                    Map.of(topics.partition(0), new OffsetAndMetadata(1)), consumer.groupMetadata());
+
+            start(withLongTimeouts(settings(topics, protocol))
+                    .on(
+                            topics.input(),
+                            (record, outputs) -> outputs.send(topics.output(), record.key(), record.value())));
+
+            eventually("the warning")
+                    .until(() -> !log.lines("cannot read " + topics.partition(0) + " yet")
+                            .isEmpty());
+            old.commitTransaction();
+            awaitLagZero(topics);
+        }
+        assertThat(probe().committedValues(topics.out())).containsExactly("0:0001");
     }
 }
