@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
@@ -21,7 +22,8 @@ class AdminQueriesTest {
                 .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {}));
         AdminQueries queries = new AdminQueries(settings, new StopSignal(Duration.ofSeconds(1)));
         CompletableFuture<?> callback = Objects.requireNonNull(
-                        queries.offsets(Set.of(PARTITION), OffsetSpec.latest()).get(PARTITION))
+                        queries.offsets(Set.of(PARTITION), OffsetSpec.latest(), IsolationLevel.READ_COMMITTED)
+                                .get(PARTITION))
                 .handle((offset, failure) -> queries.client());
 
         assertThat(CompletableFuture.runAsync(queries::close)).succeedsWithin(Duration.ofSeconds(30));
