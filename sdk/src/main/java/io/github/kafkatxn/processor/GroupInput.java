@@ -176,18 +176,20 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
             return;
         }
         nextIdleCheck = System.nanoTime() + IDLE_CHECK_INTERVAL.toNanos();
-        for (PartitionQueue queue : List.copyOf(queues.values())) {
+        List<PartitionQueue> idle = queues.values().stream()
+                .filter(queue -> queue.polls.get() == 0 && isReadable(queue))
+                .toList();
+        for (PartitionQueue queue : idle) {
             try {
-                if (queue.polls.get() == 0 && isReadable(queue)) {
-                    queue.idlePosition = consumer.position(queue.partition, Duration.ZERO);
-                }
+                queue.idlePosition = consumer.position(queue.partition, Duration.ZERO);
             } catch (TimeoutException e) {
+                // The consumer asks for all missing positions in one request, so the others wait too.
                 LOG.warn(
                         "{}: cannot read {} yet, because the consumer has no position. Probably an earlier member of"
                                 + " the group has left a transaction open. The broker aborts it after the"
                                 + " transaction.timeout.ms of that member",
                         lane,
-                        queue);
+                        idle.stream().filter(each -> each.idlePosition < 0).toList());
                 return;
             } catch (IllegalStateException e) {
                 LOG.debug("{}: the next poll will report a lost partition", lane, e);

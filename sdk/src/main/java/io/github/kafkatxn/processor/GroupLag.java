@@ -65,7 +65,7 @@ final class GroupLag {
         long lag = lane.commits.lag(ends);
         lane.notifyListeners(listener -> listener.onLag(lane.number, lag));
         try {
-            // Otherwise a hanging transaction on an input topic would hide all later records.
+            // With READ_COMMITTED, an open transaction on an input topic would hide all later records.
             requested = lane.cluster.offsetsOfLeaders(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
         } catch (KafkaException e) {
             LOG.debug("{}: cannot ask for the ends of the partitions", lane, e);

@@ -83,9 +83,9 @@ final class ConfigurationAdvice {
         } else if (cause instanceof InvalidGroupIdException) {
             return "group.id";
         } else if (cause instanceof InconsistentGroupProtocolException) {
-            return "the members of the group (stop other applications that use it, such as Kafka Streams, and wait for"
-                    + " their session.timeout.ms), or else partition.assignment.strategy. Only if a share group has this id,"
-                    + " change group.id";
+            return "the members of the group (stop other applications in it, such as Kafka Streams, and wait for their"
+                    + " session.timeout.ms), or partition.assignment.strategy, or group.id (only if a share group has"
+                    + " this id)";
         } else if (cause instanceof SerializationException) {
             return operation == Operation.POLL ? "the deserializer" : "the serializer or the partitioner";
         } else if (cause instanceof FencedInstanceIdException || cause instanceof UnreleasedInstanceIdException) {

@@ -222,7 +222,7 @@ abstract class ProcessorLogContract extends ProcessorContract {
                             (record, outputs) -> outputs.send(topics.output(), record.key(), record.value())));
 
             eventually("the warning")
-                    .until(() -> !log.lines("cannot read " + topics.partition(0) + " yet")
+                    .until(() -> !log.lines("cannot read [" + topics.partition(0) + "] yet")
                             .isEmpty());
             old.commitTransaction();
             awaitLagZero(topics);

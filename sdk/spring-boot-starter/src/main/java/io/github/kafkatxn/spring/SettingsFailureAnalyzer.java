@@ -27,7 +27,7 @@ final class SettingsFailureAnalyzer implements FailureAnalyzer {
         }
         return new FailureAnalysis(
                 chain.get(0).getMessage(),
-                "Correct the properties under kafka-txn or spring.kafka. To see the stack trace, start with --debug.",
+                "Correct this setting in your properties or in the ProcessorDefinition bean. To see the stack trace, start with --debug.",
                 chain.get(0));
     }
 

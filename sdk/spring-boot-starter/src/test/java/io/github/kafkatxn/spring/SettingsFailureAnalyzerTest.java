@@ -17,7 +17,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.support.GenericApplicationContext;
 
-/** What the console shows if the start of an application fails. */
+/** Tests the console output of a failed start. */
 @ExtendWith(OutputCaptureExtension.class)
 class SettingsFailureAnalyzerTest {
     private static final String REPORT = "APPLICATION FAILED TO START";
