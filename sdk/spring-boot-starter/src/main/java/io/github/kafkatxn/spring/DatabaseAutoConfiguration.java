@@ -100,16 +100,18 @@ public final class DatabaseAutoConfiguration {
         KafkaTxnProperties.Outbox outbox = properties.outbox();
         Map<String, Object> producer =
                 clients.producerWithoutPartitioner("outbox", "kafka-txn.outbox", outbox.producerProperties());
-        Outbox.Builder builder = Outbox.builder(
-                database,
-                String.valueOf(producer.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG)),
-                String.valueOf(outbox.name()));
-        ClientProperties.withoutJsonSettings(
-                        producer, outbox.producerProperties().keySet(), "kafka-txn.outbox.producer-properties")
-                .forEach(builder::property);
-        Outbox created = builder.pollInterval(outbox.pollInterval())
-                .takeoverAfter(outbox.takeoverAfter())
-                .start();
+        Outbox created = KafkaTxnProperties.withPrefixInErrors("kafka-txn.outbox", () -> {
+            Outbox.Builder builder = Outbox.builder(
+                    database,
+                    String.valueOf(producer.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG)),
+                    String.valueOf(outbox.name()));
+            ClientProperties.withoutJsonSettings(
+                            producer, outbox.producerProperties().keySet(), "kafka-txn.outbox.producer-properties")
+                    .forEach(builder::property);
+            return builder.pollInterval(outbox.pollInterval())
+                    .takeoverAfter(outbox.takeoverAfter())
+                    .start();
+        });
         started = created;
         return created;
     }

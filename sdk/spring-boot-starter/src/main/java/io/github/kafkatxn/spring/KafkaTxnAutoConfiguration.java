@@ -116,14 +116,17 @@ public final class KafkaTxnAutoConfiguration {
         }
         Map<String, Object> producer =
                 clients.producerWithoutPartitioner(POOL, "kafka-txn.pool", pool.producerProperties());
-        ProducerSettings.Builder settings =
-                ProducerSettings.builder().transactionalId(id).properties(producer);
-        instrumentation.addTo(POOL, settings);
-        return TransactionPool.start(
-                settings.build(),
-                pool.producers(),
-                () -> clients.newSerializer(ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG, pool.producerProperties()),
-                () -> clients.newSerializer(ProducerConfig.VALUE_SERIALIZER_CLASS_CONFIG, pool.producerProperties()));
+        return KafkaTxnProperties.withPrefixInErrors("kafka-txn.pool", () -> {
+            ProducerSettings.Builder settings =
+                    ProducerSettings.builder().transactionalId(id).properties(producer);
+            instrumentation.addTo(POOL, settings);
+            return TransactionPool.start(
+                    settings.build(),
+                    pool.producers(),
+                    () -> clients.newSerializer(ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG, pool.producerProperties()),
+                    () -> clients.newSerializer(
+                            ProducerConfig.VALUE_SERIALIZER_CLASS_CONFIG, pool.producerProperties()));
+        });
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -2,6 +2,7 @@ package io.github.kafkatxn.spring;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -56,4 +57,13 @@ public record KafkaTxnProperties(
             @Nullable String transactionalId,
             @DefaultValue("4") int producers,
             @DefaultValue Map<String, String> producerProperties) {}
+
+    /** {@return the result of code that uses properties} Adds their prefix to the message about a wrong value. */
+    static <T> T withPrefixInErrors(String prefix, Supplier<T> code) {
+        try {
+            return code.get();
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(prefix + ": " + e.getMessage(), e);
+        }
+    }
 }

@@ -67,12 +67,9 @@ public final class ManagedProcessor {
     }
 
     private List<PreflightProblem> preflight(Processor checked) {
-        try {
-            return checked.preflight(properties.preflightTimeout(), properties.outputTopics());
-        } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException(
-                    "kafka-txn.processors." + name + ".preflight-timeout: " + e.getMessage(), e);
-        }
+        return KafkaTxnProperties.withPrefixInErrors(
+                "kafka-txn.processors." + name + ".preflight-timeout",
+                () -> checked.preflight(properties.preflightTimeout(), properties.outputTopics()));
     }
 
     /**

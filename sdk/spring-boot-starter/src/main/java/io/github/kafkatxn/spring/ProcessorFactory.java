@@ -38,7 +38,7 @@ final class ProcessorFactory {
 
     Processor build(
             String name, ProcessorDefinition definition, ProcessorProperties properties, ProcessorListener listener) {
-        try {
+        return KafkaTxnProperties.withPrefixInErrors("kafka-txn.processors." + name, () -> {
             ProcessorBuilder<?> builder = connectedBuilder(name, properties)
                     .shutdownTimeout(shutdownTimeout(properties))
                     .listener(listener);
@@ -47,9 +47,7 @@ final class ProcessorFactory {
             properties.applyTo(builder);
             customizers.forEach(customizer -> customizer.customize(name, builder));
             return builder.build();
-        } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("kafka-txn.processors." + name + ": " + e.getMessage(), e);
-        }
+        });
     }
 
     private ProcessorBuilder<?> connectedBuilder(String name, ProcessorProperties properties) {

@@ -3,6 +3,7 @@ package io.github.kafkatxn.spring;
 import static io.github.kafkatxn.spring.TestApplications.PAY;
 import static io.github.kafkatxn.spring.TestApplications.application;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
@@ -94,6 +95,14 @@ class ConfigurationTest {
         }
 
         assertFails(application, "have group-id=shop and instance=pod-0");
+    }
+
+    @Test
+    void aWrongPropertyOfThePoolNamesThePool() {
+        application(PAY)
+                .withPropertyValues(PREFIX + "auto-startup=false", "kafka-txn.pool.producers=0")
+                .run(context -> assertThatThrownBy(() -> context.getBean("transactionPool"))
+                        .hasMessageContaining("kafka-txn.pool: producers=0"));
     }
 
     @Test
