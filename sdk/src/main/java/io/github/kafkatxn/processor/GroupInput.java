@@ -67,6 +67,9 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     private static final Duration FIRST_IDLE_CHECK = Duration.ofSeconds(10);
     private static final Duration IDLE_CHECK_INTERVAL = Duration.ofMinutes(1);
 
+    /** For each missing position, the consumer checks all its partitions. */
+    private static final int MOST_MISSING_POSITIONS = 100;
+
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration LONGEST_RELEASE = Duration.ofSeconds(30);
@@ -176,24 +179,25 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
             return;
         }
         nextIdleCheck = System.nanoTime() + IDLE_CHECK_INTERVAL.toNanos();
-        List<PartitionQueue> idle = queues.values().stream()
-                .filter(queue -> queue.polls.get() == 0 && isReadable(queue))
-                .toList();
-        for (PartitionQueue queue : idle) {
+        List<PartitionQueue> waiting = new ArrayList<>();
+        for (PartitionQueue queue : List.copyOf(queues.values())) {
             try {
-                queue.idlePosition = consumer.position(queue.partition, Duration.ZERO);
+                if (queue.polls.get() == 0 && isReadable(queue) && waiting.size() < MOST_MISSING_POSITIONS) {
+                    queue.idlePosition = consumer.position(queue.partition, Duration.ZERO);
+                }
             } catch (TimeoutException e) {
-                // The consumer asks for all missing positions in one request, so the others wait too.
-                LOG.warn(
-                        "{}: cannot read {} yet, because the consumer has no position. Probably an earlier member of"
-                                + " the group has left a transaction open. The broker aborts it after the"
-                                + " transaction.timeout.ms of that member",
-                        lane,
-                        idle.stream().filter(each -> each.idlePosition < 0).toList());
-                return;
+                waiting.add(queue);
             } catch (IllegalStateException e) {
                 LOG.debug("{}: the next poll will report a lost partition", lane, e);
             }
+        }
+        if (!waiting.isEmpty()) {
+            LOG.warn(
+                    "{}: cannot read {} yet. Either these partitions have no leader, or an earlier member of the group"
+                            + " has left a transaction open. The broker aborts such a transaction after the"
+                            + " transaction.timeout.ms of that member",
+                    lane,
+                    waiting);
         }
     }
 
