@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The states and codes come from MySQL 9.6 and MariaDB 10.11, which do not run in each build. */
+/** The states and codes come from real servers, including MySQL 9.6 and MariaDB 10.11. */
 class SqlErrorsTest {
 
     @ParameterizedTest
@@ -18,6 +18,10 @@ class SqlErrorsTest {
         "The table is full, HY000, 1114, false",
         "maximum statement execution time exceeded, HY000, 3024, false",
         "running with the --read-only option, HY000, 1290, false",
+        "Query execution was interrupted (max_statement_time exceeded), 70100, 1969, false",
+        "type order_status does not exist, 42704, 0, false",
+        "there is no unique or exclusion constraint matching the ON CONFLICT specification, 42P10, 0, false",
+        "Sequence not found, 90036, 90036, false",
         "Unknown database, 42000, 1049, false",
         "View references invalid table, HY000, 1356, false",
         "The user specified as a definer does not exist, HY000, 1449, false"
@@ -38,9 +42,10 @@ class SqlErrorsTest {
                 .isFalse();
     }
 
-    @Test
-    void aSignalWithItsOwnStateBlamesTheRecord() {
-        assertThat(SqlErrors.isTemporary(new SQLTransientConnectionException("no credit", "50001", 1644)))
+    @ParameterizedTest
+    @CsvSource({"45000, 1644", "50001, 30001", "02000, 1329", "01000, 1265"})
+    void aStateThatTheDriverOfMariaDbDoesNotKnowBlamesTheRecord(String state, int code) {
+        assertThat(SqlErrors.isTemporary(new SQLTransientConnectionException("no credit", state, code)))
                 .isFalse();
     }
 }

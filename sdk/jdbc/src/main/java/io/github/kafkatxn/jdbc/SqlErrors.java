@@ -11,9 +11,13 @@ final class SqlErrors {
     /** Error codes of MySQL and MariaDB for a changed row, a lock timeout, a changed table, and NOWAIT. */
     private static final Set<Integer> MYSQL_CONFLICT_CODES = Set.of(1020, 1205, 1412, 3572);
 
-    /** SQL states of PostgreSQL, H2 and MySQL for a missing schema, table, column, function or permission. */
+    /**
+     * SQL states of PostgreSQL, H2 and MySQL for a missing schema, table, column, type, index, sequence, function or
+     * permission.
+     */
     private static final Set<String> MISSING_OBJECT_STATES = Set.of(
-            "3F000", "42P01", "42703", "42883", "42501", "42S02", "42S03", "42S04", "42S22", "90022", "90079", "90096");
+            "3F000", "42P01", "42703", "42704", "42P10", "42883", "42501", "42S02", "42S03", "42S04", "42S22", "90022",
+            "90036", "HY004", "90079", "90096");
 
     /** SQL states of H2 and MySQL for an INSERT whose values do not match the columns of its table. */
     private static final Set<String> COLUMN_COUNT_STATES = Set.of("21S01", "21S02");

@@ -8,6 +8,7 @@ import java.net.http.HttpTimeoutException;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLRecoverableException;
+import java.sql.SQLTransientConnectionException;
 import java.sql.SQLTransientException;
 import java.util.List;
 import java.util.Objects;
@@ -26,7 +27,7 @@ public final class OutageExceptions {
      * shuts down or starts, a statement timeout, and a server that is read-only during a failover. PostgreSQL's driver
      * reports them with a plain {@link SQLException}.
      */
-    private static final List<String> SQL_STATES = List.of("08", "40", "53", "57P", "57014", "25006");
+    private static final List<String> SQL_STATES = List.of("08", "40", "53", "57P", "57014", "70100", "25006");
 
     /** MySQL and MariaDB report these failures with a general SQL state, so only the error code identifies them. */
     private static final Set<Integer> MYSQL_CODES = Set.of(
@@ -40,15 +41,6 @@ public final class OutageExceptions {
             1290, // read-only
             1836, // read-only
             3024); // statement timeout
-
-    /** The error code of SIGNAL, with which a trigger or a procedure rejects a record. */
-    private static final int MYSQL_SIGNAL = 1644;
-
-    /**
-     * Classes of SQL states that a record's data causes: truncation, a view's check option, and SIGNAL. They are not
-     * outages, although MariaDB's driver reports them as transient.
-     */
-    private static final List<String> DATA_STATES = List.of("01", "44", "45");
 
     /** The packages of the JDK's client, OkHttp and the Apache clients 4 and 5. */
     private static final List<String> HTTP_CLIENTS =
@@ -108,9 +100,7 @@ public final class OutageExceptions {
                 || exception instanceof TimeoutException
                 || exception instanceof DisconnectException
                 || exception instanceof ThrottlingQuotaExceededException
-                || (exception instanceof SQLTransientException temporary
-                        && !hasState(temporary, DATA_STATES)
-                        && temporary.getErrorCode() != MYSQL_SIGNAL)
+                || (exception instanceof SQLTransientException temporary && !isUnknownToDriver(temporary))
                 || exception instanceof SQLNonTransientConnectionException
                 || exception instanceof SQLRecoverableException
                 || isSchemaRegistryOutage(exception)
@@ -131,6 +121,16 @@ public final class OutageExceptions {
      */
     public static boolean isMySqlOutage(SQLException exception) {
         return hasState(exception, List.of("HY000", "42000")) && MYSQL_CODES.contains(exception.getErrorCode());
+    }
+
+    /**
+     * MariaDB's driver reports each SQL state that it does not know as a transient connection error, such as that of a
+     * truncation or a SIGNAL. Unlike the exception of a pool, it has an error code of the server and no cause.
+     */
+    private static boolean isUnknownToDriver(SQLTransientException exception) {
+        return exception instanceof SQLTransientConnectionException
+                && exception.getErrorCode() > 0
+                && exception.getCause() == null;
     }
 
     /**
