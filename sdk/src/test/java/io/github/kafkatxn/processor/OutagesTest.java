@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.mongodb.MongoSocketReadException;
 import com.mongodb.MongoTimeoutException;
@@ -67,6 +68,13 @@ class OutagesTest {
                 new MongoSocketReadException("Prematurely reached end of stream", new ServerAddress()),
                 new SQLTransientConnectionException("no connection in the pool"),
                 new SQLException("Connection is closed"),
+                catchThrowable(new ExhaustedDataSource()::getConnection),
+                new SQLException("password authentication failed", "28P01"),
+                new SQLException("canceling statement due to lock timeout", "55P03"),
+                new SQLException("column amount does not exist", "42703"),
+                new SQLException("nextval: reached maximum value of sequence", "2200H"),
+                new SQLException("table does not have a replica identity and publishes updates", "55000"),
+                new SQLException("cached plan must not change result type", "0A000"),
                 new SQLException("canceling statement due to statement timeout", "57014"),
                 new SQLException("the database system is starting up", "57P03"));
     }
@@ -126,6 +134,8 @@ class OutagesTest {
         assertThat(OutageExceptions.isOutage(new EOFException())).isFalse();
         assertThat(OutageExceptions.isOutage(new SQLException("duplicate key", "23505")))
                 .isFalse();
+        assertThat(OutageExceptions.isOutage(new SQLException("insufficient data left in message", "08P01")))
+                .isFalse();
         assertThat(OutageExceptions.isOutage(new IllegalStateException("UNAVAILABLE")))
                 .isFalse();
         assertThat(OutageExceptions.isOutage(
@@ -160,6 +170,13 @@ class OutagesTest {
 
         public int getStatus() {
             return status;
+        }
+    }
+
+    /** Fails like the pools of Agroal, c3p0, DBCP and Tomcat. */
+    private static final class ExhaustedDataSource {
+        void getConnection() throws SQLException {
+            throw new SQLException("Sorry, acquisition timeout!");
         }
     }
 }

@@ -34,6 +34,12 @@ class SqlErrorsTest {
     }
 
     @Test
+    void aPreparedStatementOfAnotherClientOfPgBouncerIsNotAMissingTable() {
+        assertThat(SqlErrors.isMissingTable(new SQLException("prepared statement S_1 already exists", "42P05")))
+                .isFalse();
+    }
+
+    @Test
     void aLimitOfConnectionsIsNotAMissingTable() {
         var limit = new SQLException("User has exceeded the max_user_connections resource", "42000", 1226);
 

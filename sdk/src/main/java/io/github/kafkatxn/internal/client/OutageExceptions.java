@@ -6,10 +6,6 @@ import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.net.http.HttpTimeoutException;
 import java.sql.SQLException;
-import java.sql.SQLNonTransientConnectionException;
-import java.sql.SQLRecoverableException;
-import java.sql.SQLTransientConnectionException;
-import java.sql.SQLTransientException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -22,26 +18,6 @@ import org.apache.kafka.common.errors.TimeoutException;
 
 /** The exceptions that mean that another system is unavailable. The producer and the processor share this list. */
 public final class OutageExceptions {
-    /**
-     * Classes of SQL states: connection errors, rolled back transactions (deadlocks), too few resources, a server that
-     * shuts down or starts, a statement timeout, and a server that is read-only during a failover. PostgreSQL's driver
-     * reports them with a plain {@link SQLException}.
-     */
-    private static final List<String> SQL_STATES = List.of("08", "40", "53", "57P", "57014", "70100", "25006");
-
-    /** MySQL and MariaDB report these failures with a general SQL state, so only the error code identifies them. */
-    private static final Set<Integer> MYSQL_CODES = Set.of(
-            3, // cannot write a file
-            1021, // the disk is full
-            1041, // out of memory
-            1114, // the tablespace is full
-            1135, // cannot create a thread
-            1203, // too many connections of the user
-            1226, // another limit of the user
-            1290, // read-only
-            1836, // read-only
-            3024); // statement timeout
-
     /** The packages of the JDK's client, OkHttp and the Apache clients 4 and 5. */
     private static final List<String> HTTP_CLIENTS =
             List.of("jdk.internal.net.http.", "okhttp3.", "org.apache.http.", "org.apache.hc.");
@@ -100,9 +76,6 @@ public final class OutageExceptions {
                 || exception instanceof TimeoutException
                 || exception instanceof DisconnectException
                 || exception instanceof ThrottlingQuotaExceededException
-                || (exception instanceof SQLTransientException temporary && !isUnknownToDriver(temporary))
-                || exception instanceof SQLNonTransientConnectionException
-                || exception instanceof SQLRecoverableException
                 || isSchemaRegistryOutage(exception)
                 || HTTP_STATUSES.matcher(exception.getClass().getName()).matches()
                 || isGrpcOutage(exception)
@@ -110,35 +83,7 @@ public final class OutageExceptions {
                 || isSpringDataOutage(exception)
                 || isHibernateTimeout(exception)
                 || (exception instanceof IOException && isHttpClientOutage(exception))
-                || (exception instanceof SQLException sql
-                        && (hasState(sql, SQL_STATES) || isMySqlOutage(sql) || isClosedByPool(sql)));
-    }
-
-    /**
-     * {@return whether MySQL or MariaDB lacks a resource, is read-only, or has ended a slow statement}
-     *
-     * @param exception the exception; its causes are ignored
-     */
-    public static boolean isMySqlOutage(SQLException exception) {
-        return hasState(exception, List.of("HY000", "42000")) && MYSQL_CODES.contains(exception.getErrorCode());
-    }
-
-    /**
-     * MariaDB's driver reports each SQL state that it does not know as a transient connection error, such as that of a
-     * truncation or a SIGNAL. Unlike the exception of a pool, it has an error code of the server and no cause.
-     */
-    private static boolean isUnknownToDriver(SQLTransientException exception) {
-        return exception instanceof SQLTransientConnectionException
-                && exception.getErrorCode() > 0
-                && exception.getCause() == null;
-    }
-
-    /**
-     * HikariCP closes a broken connection. The rollback then fails with this exception, and Spring throws it instead of
-     * the original one.
-     */
-    private static boolean isClosedByPool(SQLException exception) {
-        return "Connection is closed".equals(exception.getMessage());
+                || (exception instanceof SQLException sql && SqlFailures.isOutage(sql));
     }
 
     /**
@@ -189,10 +134,5 @@ public final class OutageExceptions {
     private static boolean isHibernateTimeout(Throwable exception) {
         return exception.getClass().getName().equals("org.hibernate.TransactionException")
                 && "transaction timeout expired".equalsIgnoreCase(exception.getMessage());
-    }
-
-    private static boolean hasState(SQLException exception, List<String> prefixes) {
-        String state = exception.getSQLState();
-        return state != null && prefixes.stream().anyMatch(state::startsWith);
     }
 }
