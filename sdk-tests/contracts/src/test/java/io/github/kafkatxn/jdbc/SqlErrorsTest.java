@@ -54,4 +54,12 @@ class SqlErrorsTest {
         assertThat(SqlErrors.isTemporary(new SQLTransientConnectionException("no credit", state, code)))
                 .isFalse();
     }
+
+    @ParameterizedTest
+    @CsvSource(
+            quoteCharacter = '"',
+            value = {"Unknown column 'NaN' in 'field list', 42S22", "record r is not assigned yet, 55000"})
+    void aValueThatLooksLikeAMissingMigrationBlamesTheRecord(String message, String state) {
+        assertThat(SqlErrors.isTemporary(new SQLException(message, state))).isFalse();
+    }
 }

@@ -52,7 +52,6 @@ public final class SqlFailures {
             "42883", // no function
             "42501", // no permission
             "2200H", // a sequence has no more values
-            "55000", // an object is not ready, such as a published table without a replica identity
             "42S02", // H2 and MySQL: no table
             "42S03", "42S04", "42S22", // no column
             "21S01", // an INSERT has the wrong number of values
@@ -65,13 +64,19 @@ public final class SqlFailures {
     /** A missing schema, function or permission, or a broken view or trigger. */
     private static final Set<Integer> MYSQL_MIGRATION_CODES = Set.of(1044, 1049, 1142, 1143, 1305, 1356, 1370, 1449);
 
-    /** PostgreSQL reports these failures with the SQL state of a syntax error or an unsupported feature. */
-    private static final List<String> MIGRATION_MESSAGES =
-            List.of("INSERT has more expressions than target columns", "cached plan must not change result type");
+    /** PostgreSQL reports these failures with an SQL state that a record can cause too. */
+    private static final List<String> MIGRATION_MESSAGES = List.of(
+            "INSERT has more expressions than target columns",
+            "cached plan must not change result type",
+            "does not have a replica identity");
 
-    /** PostgreSQL reports these errors with one of the states above, although the values of a record can cause them. */
-    private static final List<String> RECORD_MESSAGES =
-            List.of("row-level security", "operator does not exist", "insufficient data left in message");
+    /** These errors have one of the states above, although the values of a record can cause them. */
+    private static final List<String> RECORD_MESSAGES = List.of(
+            "row-level security",
+            "operator does not exist",
+            "insufficient data left in message", // a NUL character in the SQL text
+            "Unknown column 'NaN'", // the drivers of MySQL write these values of a double into the SQL text
+            "Unknown column 'Infinity'");
 
     private SqlFailures() {}
 
@@ -108,7 +113,7 @@ public final class SqlFailures {
     private static boolean needsMigration(SQLException e) {
         return hasState(e, MIGRATION_STATES)
                 || hasMySqlCode(e, MYSQL_MIGRATION_CODES)
-                || (hasState(e, List.of("42601", "0A000")) && hasMessage(e, MIGRATION_MESSAGES));
+                || (hasState(e, List.of("42601", "0A000", "55000")) && hasMessage(e, MIGRATION_MESSAGES));
     }
 
     /**
