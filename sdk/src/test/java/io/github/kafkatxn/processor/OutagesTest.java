@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.mongodb.MongoExecutionTimeoutException;
 import com.mongodb.MongoSocketReadException;
 import com.mongodb.MongoTimeoutException;
 import com.mongodb.ServerAddress;
@@ -19,6 +20,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
+import java.net.ProtocolException;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
@@ -32,6 +34,7 @@ import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLHandshakeException;
@@ -42,7 +45,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import redis.clients.jedis.exceptions.JedisClusterOperationException;
 import redis.clients.jedis.exceptions.JedisConnectionException;
+import redis.clients.jedis.exceptions.JedisDataException;
 
 class OutagesTest {
 
@@ -64,6 +69,12 @@ class OutagesTest {
                 Status.UNAVAILABLE.withDescription("no healthy upstream").asRuntimeException(),
                 Status.DEADLINE_EXCEEDED.asException(),
                 new JedisConnectionException("Failed to connect to localhost:6379."),
+                new JedisDataException("LOADING Redis is loading the dataset in memory"),
+                new JedisDataException("READONLY You can't write against a read only replica."),
+                new JedisClusterOperationException("No more cluster attempts left."),
+                new MongoExecutionTimeoutException(50, "operation exceeded time limit"),
+                thrownBy(new IOException("Premature EOF"), "sun.net.www.http.ChunkedInputStream"),
+                thrownBy(new EOFException(), "okio.RealBufferedSource", "okhttp3.internal.http1.Http1ExchangeCodec"),
                 new MongoTimeoutException("Timed out while waiting for a server"),
                 new MongoSocketReadException("Prematurely reached end of stream", new ServerAddress()),
                 new SQLTransientConnectionException("no connection in the pool"),
@@ -132,6 +143,13 @@ class OutagesTest {
     @Test
     void otherExceptionsAreNoOutage() {
         assertThat(OutageExceptions.isOutage(new EOFException())).isFalse();
+        assertThat(List.of(
+                        thrownBy(new EOFException(), "okio.RealBufferedSource", "com.squareup.moshi.JsonUtf8Reader"),
+                        thrownBy(
+                                new ProtocolException("Too many follow-up requests: 21"),
+                                "okhttp3.internal.http.RetryAndFollowUpInterceptor"),
+                        new JedisDataException("BUSYKEY Target key name already exists.")))
+                .noneMatch(OutageExceptions::isOutage);
         assertThat(OutageExceptions.isOutage(new SQLException("duplicate key", "23505")))
                 .isFalse();
         assertThat(OutageExceptions.isOutage(new SQLException("insufficient data left in message", "08P01")))
@@ -171,6 +189,13 @@ class OutagesTest {
         public int getStatus() {
             return status;
         }
+    }
+
+    private static Throwable thrownBy(Throwable exception, String... classes) {
+        exception.setStackTrace(Stream.of(classes)
+                .map(name -> new StackTraceElement(name, "read", null, 1))
+                .toArray(StackTraceElement[]::new));
+        return exception;
     }
 
     /** Fails like the pools of Agroal, c3p0, DBCP and Tomcat. */

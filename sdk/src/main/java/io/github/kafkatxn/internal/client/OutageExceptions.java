@@ -15,12 +15,13 @@ import javax.net.ssl.SSLException;
 import org.apache.kafka.common.errors.DisconnectException;
 import org.apache.kafka.common.errors.ThrottlingQuotaExceededException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** The exceptions that mean that another system is unavailable. The producer and the processor share this list. */
 public final class OutageExceptions {
-    /** The packages of the JDK's client, OkHttp and the Apache clients 4 and 5. */
+    /** The packages of the JDK's two clients, OkHttp and the Apache clients 4 and 5. */
     private static final List<String> HTTP_CLIENTS =
-            List.of("jdk.internal.net.http.", "okhttp3.", "org.apache.http.", "org.apache.hc.");
+            List.of("jdk.internal.net.http.", "sun.net.www.http.", "okhttp3.", "org.apache.http.", "org.apache.hc.");
 
     /** The exceptions of Spring's HTTP clients, Feign and Jakarta REST for the statuses 429, 502, 503 and 504. */
     private static final Pattern HTTP_STATUSES = Pattern.compile(
@@ -35,19 +36,34 @@ public final class OutageExceptions {
             "io.netty.handler.timeout.ReadTimeoutException",
             "io.netty.handler.timeout.WriteTimeoutException",
             "io.netty.channel.unix.Errors$NativeIoException",
+            "io.vertx.core.http.HttpClosedException",
             "reactor.netty.http.client.PrematureCloseException",
             "io.github.resilience4j.circuitbreaker.CallNotPermittedException",
             "io.github.resilience4j.bulkhead.BulkheadFullException",
             "io.github.resilience4j.ratelimiter.RequestNotPermitted",
             "redis.clients.jedis.exceptions.JedisConnectionException",
+            "org.redisson.client.RedisConnectionException",
+            "org.redisson.client.WriteRedisConnectionException",
+            "org.redisson.client.RedisTimeoutException",
+            "com.rabbitmq.client.AlreadyClosedException",
+            "software.amazon.awssdk.core.exception.ApiCallTimeoutException",
+            "software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException",
             "io.lettuce.core.RedisConnectionException",
             "io.lettuce.core.RedisCommandTimeoutException",
             "com.mongodb.MongoTimeoutException",
+            "com.mongodb.MongoExecutionTimeoutException",
             "com.mongodb.MongoSocketException",
             "com.mongodb.MongoNotPrimaryException",
             "com.mongodb.MongoNodeIsRecoveringException",
             "com.datastax.oss.driver.api.core.AllNodesFailedException",
             "com.datastax.oss.driver.api.core.DriverTimeoutException");
+
+    /** These libraries report an outage only in their message. This matches the class name and the message. */
+    private static final Pattern MESSAGES = Pattern.compile("io\\.grpc\\.Status\\w+: (UNAVAILABLE|DEADLINE_EXCEEDED)"
+            + "|org\\.hibernate\\.TransactionException: (?i:transaction timeout expired)"
+            + "|(redis\\.clients|io\\.lettuce|org\\.redisson)\\.\\S+: "
+            + "(LOADING|READONLY|OOM|BUSY|CLUSTERDOWN|MASTERDOWN|NOREPLICAS|Currently not connected"
+            + "|No more cluster attempts|Cluster retry deadline|No reachable node)\\b");
 
     /** Apache's client throws these for an error status, an invalid URL or a redirect loop. */
     private static final Set<String> HTTP_RECORD_ERRORS = Set.of("HttpResponseException", "ClientProtocolException");
@@ -78,10 +94,11 @@ public final class OutageExceptions {
                 || exception instanceof ThrottlingQuotaExceededException
                 || isSchemaRegistryOutage(exception)
                 || HTTP_STATUSES.matcher(exception.getClass().getName()).matches()
-                || isGrpcOutage(exception)
+                || MESSAGES.matcher(exception.getClass().getName() + ": " + exception.getMessage())
+                        .lookingAt()
+                || isAwsOutage(exception)
                 || isInstance(exception, OTHER_LIBRARIES)
                 || isSpringDataOutage(exception)
-                || isHibernateTimeout(exception)
                 || (exception instanceof IOException && isHttpClientOutage(exception))
                 || (exception instanceof SQLException sql && SqlFailures.isOutage(sql));
     }
@@ -91,26 +108,48 @@ public final class OutageExceptions {
      * throw one, too, so this method checks which class has thrown the exception.
      */
     private static boolean isHttpClientOutage(Throwable exception) {
-        StackTraceElement[] trace = exception.getStackTrace();
         // An error status, an invalid URL or a response that the application cannot read is not an outage.
         boolean causedByRecord =
                 HTTP_RECORD_ERRORS.contains(exception.getClass().getSimpleName())
+                        || String.valueOf(exception.getMessage()).startsWith("Too many follow-up requests")
                         || exception.getCause() instanceof RuntimeException;
+        // OkHttp and some JSON libraries read with Okio, so its caller decides.
         return !causedByRecord
-                && trace.length > 0
-                && HTTP_CLIENTS.stream().anyMatch(trace[0].getClassName()::startsWith);
+                && callers(exception)
+                        .dropWhile(name -> name.startsWith("okio."))
+                        .limit(1)
+                        .anyMatch(name -> HTTP_CLIENTS.stream().anyMatch(name::startsWith));
     }
 
-    /** Uses reflection, because the client of Confluent's schema registry is not a dependency. */
+    /** Checks the HTTP status in the exceptions of the clients of Confluent and Apicurio. */
     private static boolean isSchemaRegistryOutage(Throwable exception) {
-        try {
-            return exception.getClass().getSimpleName().equals("RestClientException")
-                    && exception.getClass().getMethod("getStatus").invoke(exception) instanceof Integer status
-                    && (status == 401 || status == 408 || status == 429 || status >= 500);
-        } catch (ReflectiveOperationException e) {
-            // Other libraries have an exception with the same name.
-            return false;
+        Object result = null;
+        if (exception.getClass().getSimpleName().equals("RestClientException")) {
+            result = call(exception, "getStatus");
+        } else if (isInstance(exception, Set.of("com.microsoft.kiota.ApiException"))
+                && callers(exception).anyMatch(name -> name.startsWith("io.apicurio."))) {
+            result = call(exception, "getResponseStatusCode");
         }
+        return result instanceof Integer status && (status == 401 || status == 408 || status == 429 || status >= 500);
+    }
+
+    private static boolean isAwsOutage(Throwable exception) {
+        return isInstance(exception, Set.of("software.amazon.awssdk.core.exception.SdkServiceException"))
+                && (Boolean.TRUE.equals(call(exception, "isThrottlingException"))
+                        || (call(exception, "statusCode") instanceof Integer status && status >= 502 && status <= 504));
+    }
+
+    /** {@return the result of a getter, or null if it is missing} The class of the exception is not a dependency. */
+    private static @Nullable Object call(Throwable exception, String getter) {
+        try {
+            return exception.getClass().getMethod(getter).invoke(exception);
+        } catch (ReflectiveOperationException e) {
+            return null;
+        }
+    }
+
+    private static Stream<String> callers(Throwable exception) {
+        return Stream.of(exception.getStackTrace()).map(StackTraceElement::getClassName);
     }
 
     /** For SQL, the state decides, because Spring also uses these classes for some errors that a record causes. */
@@ -121,18 +160,5 @@ public final class OutageExceptions {
     private static boolean isInstance(Throwable exception, Set<String> classNames) {
         return Stream.<Class<?>>iterate(exception.getClass(), Objects::nonNull, Class::getSuperclass)
                 .anyMatch(type -> classNames.contains(type.getName()));
-    }
-
-    /** A gRPC exception starts its message with the status code. */
-    private static boolean isGrpcOutage(Throwable exception) {
-        return exception.getClass().getName().startsWith("io.grpc.Status")
-                && Stream.of("UNAVAILABLE", "DEADLINE_EXCEEDED")
-                        .anyMatch(String.valueOf(exception.getMessage())::startsWith);
-    }
-
-    /** Hibernate has no exception class for the timeout of a transaction. */
-    private static boolean isHibernateTimeout(Throwable exception) {
-        return exception.getClass().getName().equals("org.hibernate.TransactionException")
-                && "transaction timeout expired".equalsIgnoreCase(exception.getMessage());
     }
 }
