@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
 final class CommitQueue {
     private static final int RECORDS_AT_ONCE = 1_000;
 
-    /**
-     * Maximum number of records in the first transaction after a failure without a clear cause. Each commit multiplies
-     * it by four, unless its flush was slow.
-     */
+    /** Maximum number of records in the first transaction after a failure without a clear cause. */
     private static final int SMALL_TRANSACTION = 10;
+
+    /** After such a failure, this many fast transactions send their outputs one by one. */
+    private static final int SMALL_COMMITS = 4;
 
     /** How often a producer checks for more records while its transaction is open. */
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -79,6 +79,8 @@ final class CommitQueue {
 
     /** Maximum number of records in a transaction. Smaller after a failure without a clear cause. */
     private int maxTransaction;
+
+    private int smallCommitsLeft;
 
     /** Commit as soon as possible, without the interval. */
     private boolean urgent;
@@ -375,7 +377,9 @@ final class CommitQueue {
         batch.offsets.forEach((queue, offset) -> queue.committed(batch.last.get(queue), offset));
         batch.records.forEach(record -> record.countOutputs(0));
         if (!batch.flushedSlowly) {
-            maxTransaction = Math.min(maxRecords / 2, maxTransaction * 4);
+            // A larger step could exceed what the brokers accept in time, for example with a quota.
+            maxTransaction = Math.min(maxRecords / 2, Math.max(maxTransaction, 2 * batch.records.size()));
+            smallCommitsLeft = Math.max(0, smallCommitsLeft - 1);
         }
         previousPending = false;
         notifyAll();
@@ -387,10 +391,11 @@ final class CommitQueue {
      */
     synchronized void useSmallTransactions() {
         maxTransaction = SMALL_TRANSACTION;
+        smallCommitsLeft = SMALL_COMMITS;
     }
 
     synchronized boolean usesSmallTransactions() {
-        return maxTransaction < RECORDS_AT_ONCE;
+        return smallCommitsLeft > 0;
     }
 
     /**

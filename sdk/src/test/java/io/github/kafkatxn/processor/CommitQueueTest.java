@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -83,6 +84,22 @@ class CommitQueueTest {
         batch.flushedSlowly = false;
         Collections.nCopies(10, batch).forEach(commits::committed);
         assertThat(commits.usesSmallTransactions()).isFalse();
+    }
+
+    @Test
+    void afterAFailureATransactionIsAtMostTwiceAsLargeAsACommittedOne() throws InterruptedException {
+        PartitionQueue queue = add("in", 1);
+        List<BufferedRecord> backlog =
+                Stream.generate(() -> record(queue, new byte[1])).limit(1_000).toList();
+        commits.append(queue, backlog, new OffsetAndMetadata(1_000));
+        backlog.forEach(commits::transformed);
+        commits.useSmallTransactions();
+        TransactionContents small = new TransactionContents();
+        small.records.addAll(backlog.subList(0, 10));
+
+        Collections.nCopies(10, small).forEach(commits::committed);
+
+        assertThat(commits.take(new TransactionContents())).hasSize(20);
     }
 
     private PartitionQueue addRecordToEachPartition(int size) {
