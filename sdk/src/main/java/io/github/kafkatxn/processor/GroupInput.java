@@ -67,8 +67,11 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     private static final Duration FIRST_IDLE_CHECK = Duration.ofSeconds(10);
     private static final Duration IDLE_CHECK_INTERVAL = Duration.ofMinutes(1);
 
-    /** For each missing position, the consumer checks all its partitions. */
-    private static final int MOST_MISSING_POSITIONS = 100;
+    /**
+     * The idle check stops after this many partitions without a position. Each of them makes the consumer check all its
+     * partitions.
+     */
+    private static final int MAX_MISSING_POSITIONS = 100;
 
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
@@ -182,7 +185,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         List<PartitionQueue> waiting = new ArrayList<>();
         for (PartitionQueue queue : List.copyOf(queues.values())) {
             try {
-                if (queue.polls.get() == 0 && isReadable(queue) && waiting.size() < MOST_MISSING_POSITIONS) {
+                if (queue.polls.get() == 0 && isReadable(queue) && waiting.size() < MAX_MISSING_POSITIONS) {
                     queue.idlePosition = consumer.position(queue.partition, Duration.ZERO);
                 }
             } catch (TimeoutException e) {

@@ -58,7 +58,10 @@ public record KafkaTxnProperties(
             @DefaultValue("4") int producers,
             @DefaultValue Map<String, String> producerProperties) {}
 
-    /** {@return the result of code that uses properties} Adds their prefix to the message about a wrong value. */
+    /**
+     * {@return the result of the code} If the code throws an IllegalArgumentException, this method puts the prefix
+     * before its message.
+     */
     static <T> T withPrefixInErrors(String prefix, Supplier<T> code) {
         try {
             return code.get();

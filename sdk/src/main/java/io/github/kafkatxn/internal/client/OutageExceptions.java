@@ -113,7 +113,7 @@ public final class OutageExceptions {
                 HTTP_RECORD_ERRORS.contains(exception.getClass().getSimpleName())
                         || String.valueOf(exception.getMessage()).startsWith("Too many follow-up requests")
                         || exception.getCause() instanceof RuntimeException;
-        // OkHttp and some JSON libraries read with Okio, so its caller decides.
+        // OkHttp and some JSON libraries read with Okio. So this method checks the class that called Okio.
         return !causedByRecord
                 && callers(exception)
                         .dropWhile(name -> name.startsWith("okio."))

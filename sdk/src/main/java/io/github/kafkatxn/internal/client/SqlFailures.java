@@ -45,21 +45,24 @@ public final class SqlFailures {
 
     private static final List<String> MIGRATION_STATES = List.of(
             "3F000", // PostgreSQL: no schema
-            "42P01", // no table
-            "42703", // no column
-            "42704", // no type
-            "42P10", // no index for ON CONFLICT
-            "42883", // no function
-            "42501", // no permission
-            "2200H", // a sequence has no more values
+            "42P01", // PostgreSQL: no table
+            "42703", // PostgreSQL: no column
+            "42704", // PostgreSQL: no type
+            "42P10", // PostgreSQL: no index for ON CONFLICT
+            "42883", // PostgreSQL: no function
+            "42501", // PostgreSQL: no permission
+            "2200H", // PostgreSQL: a sequence has no more values
             "42S02", // H2 and MySQL: no table
-            "42S03", "42S04", "42S22", // no column
-            "21S01", // an INSERT has the wrong number of values
-            "21S02", "90022", // H2: no function
-            "90036", // no sequence
-            "90079", // no schema
-            "90096", // no permission
-            "HY004"); // no type
+            "42S03", // H2: no table
+            "42S04", // H2: no table
+            "42S22", // H2 and MySQL: no column
+            "21S01", // MySQL: an INSERT has the wrong number of values
+            "21S02", // H2: an INSERT has the wrong number of values
+            "90022", // H2: no function
+            "90036", // H2: no sequence
+            "90079", // H2: no schema
+            "90096", // H2: no permission
+            "HY004"); // H2: no type
 
     /** A missing schema, function or permission, or a broken view or trigger. */
     private static final Set<Integer> MYSQL_MIGRATION_CODES = Set.of(1044, 1049, 1142, 1143, 1305, 1356, 1370, 1449);
