@@ -179,7 +179,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
                         settings.name,
                         why.kind(),
                         why.message(),
-                        settings.shareGroup ? RESTART_ADVICE : "",
+                        settings.shareGroup && check.guarantee().isPresent() ? RESTART_ADVICE : "",
                         why.cause().orElse(null));
             }
         } else if (why.kind() == Kind.UNEXPECTED

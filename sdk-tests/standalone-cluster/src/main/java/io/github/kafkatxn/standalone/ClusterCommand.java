@@ -41,6 +41,12 @@ public final class ClusterCommand implements Callable<Integer> {
     private List<String> topics = List.of();
 
     @Option(
+            names = "--share-group",
+            paramLabel = "NAME",
+            description = "gives a share group the settings that a ShareProcessor needs; can be used several times")
+    private List<String> shareGroups = List.of();
+
+    @Option(
             names = "--auto-create",
             negatable = true,
             defaultValue = "true",
@@ -134,6 +140,7 @@ public final class ClusterCommand implements Callable<Integer> {
         ReferenceCluster cluster = ReferenceCluster.start(settings.build());
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::close, "close-cluster"));
         cluster.createTopics(topics.toArray(String[]::new));
+        shareGroups.forEach(cluster::configureShareGroup);
         String started = "Kafka runs at " + cluster.bootstrapServers() + ". Stop it with Ctrl-C.";
         if (pagePort != null) {
             ClusterPage page = new ClusterPage(cluster, host, advertised, pagePort);

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -28,9 +29,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ClusterCommandIT {
 
     @Test
-    void clientsUseTheTopicsOfTheOptionsUntilTheProcessStops() throws Exception {
+    void clientsUseTheTopicsAndGroupsOfTheOptionsUntilTheProcessStops() throws Exception {
         int port = freePort();
-        Process command = start("--port", Integer.toString(port), "--topic", "orders:4", "--topic", "payments");
+        Process command = start(
+                "--port",
+                Integer.toString(port),
+                "--topic",
+                "orders:4",
+                "--topic",
+                "payments",
+                "--share-group",
+                "workers");
         try (BufferedReader output = command.inputReader(StandardCharsets.UTF_8)) {
             assertThat(output.readLine()).isEqualTo("Kafka runs at localhost:" + port + ". Stop it with Ctrl-C.");
             try (Admin admin = Admin.create(Map.of("bootstrap.servers", "localhost:" + port))) {
@@ -43,6 +52,13 @@ class ClusterCommandIT {
                         .hasEntrySatisfying(
                                 "payments",
                                 payments -> assertThat(payments.partitions()).hasSize(1));
+                var workers = new ConfigResource(ConfigResource.Type.GROUP, "workers");
+                assertThat(admin.describeConfigs(List.of(workers)).all().get())
+                        .hasEntrySatisfying(
+                                workers,
+                                config -> assertThat(config.get("share.auto.offset.reset")
+                                                .value())
+                                        .isEqualTo("earliest"));
             }
             command.toHandle().destroy(); // SIGTERM
             assertThat(output.readLine()).isNull();
