@@ -30,7 +30,7 @@ final class TimeoutAdvice {
                 + ") are running and respond within request.timeout.ms="
                 + settings.properties().get(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
                 + " and max.block.ms=" + settings.maxBlock().toMillis()
-                + ". Check the in-sync replicas of the partitions, and the quota of the producer. Check that the topics"
-                + " exist, and that no record is larger than max.message.bytes of its topic.";
+                + ". Check the in-sync replicas of the partitions, and the quota of the producer. With a quota, send"
+                + " fewer records in each transaction. Check that the topics exist, and that no record is larger than max.message.bytes of its topic.";
     }
 }
