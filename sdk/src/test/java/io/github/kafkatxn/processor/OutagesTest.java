@@ -2,7 +2,6 @@ package io.github.kafkatxn.processor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.mongodb.MongoExecutionTimeoutException;
 import com.mongodb.MongoSocketReadException;
@@ -79,7 +78,7 @@ class OutagesTest {
                 new MongoSocketReadException("Prematurely reached end of stream", new ServerAddress()),
                 new SQLTransientConnectionException("no connection in the pool"),
                 new SQLException("Connection is closed"),
-                catchThrowable(new ExhaustedDataSource()::getConnection),
+                poolTimeout(),
                 new SQLException("password authentication failed", "28P01"),
                 new SQLException("canceling statement due to lock timeout", "55P03"),
                 new SQLException("column amount does not exist", "42703"),
@@ -198,10 +197,10 @@ class OutagesTest {
         return exception;
     }
 
-    /** Fails like the pools of Agroal, c3p0, DBCP and Tomcat. */
-    private static final class ExhaustedDataSource {
-        void getConnection() throws SQLException {
-            throw new SQLException("Sorry, acquisition timeout!");
-        }
+    private static SQLException poolTimeout() {
+        SQLException timeout = new SQLException("Sorry, acquisition timeout!");
+        timeout.setStackTrace(
+                new StackTraceElement[] {new StackTraceElement("io.agroal.pool.DataSource", "getConnection", null, 1)});
+        return timeout;
     }
 }
