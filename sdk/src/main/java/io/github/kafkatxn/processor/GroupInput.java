@@ -64,15 +64,6 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     /** The beginning of the message if a call of the consumer names a partition that it has lost. */
     private static final String NOT_ASSIGNED = "No current assignment for partition";
 
-    private static final Duration FIRST_IDLE_CHECK = Duration.ofSeconds(10);
-    private static final Duration IDLE_CHECK_INTERVAL = Duration.ofMinutes(1);
-
-    /**
-     * The idle check stops after this many partitions without a position. Each of them makes the consumer check all its
-     * partitions.
-     */
-    private static final int MAX_MISSING_POSITIONS = 100;
-
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration LONGEST_RELEASE = Duration.ofSeconds(30);
@@ -94,9 +85,9 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     private volatile @Nullable ConsumerGroupMetadata member;
     private final FencingCounter fencings;
     private final GroupLag lag;
+    private final IdlePositions idlePositions;
     private long failingSince;
     private long nextCheck = System.nanoTime();
-    private long nextIdleCheck = System.nanoTime();
     private boolean closing;
 
     GroupInput(Lane lane) throws InterruptedException {
@@ -107,6 +98,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         this.detector = new RecreatedTopicDetector(lane.cluster, lane.stop);
         this.fencings = new FencingCounter(lane.number);
         this.lag = new GroupLag(lane);
+        this.idlePositions = new IdlePositions(lane);
         this.consumer = open();
     }
 
@@ -167,40 +159,9 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     private void read(Duration timeout) {
         try {
             add(consumer.poll(timeout));
-            checkIdlePartitions();
+            idlePositions.check(consumer, queues.values().stream().filter(this::isReadable));
         } catch (InvalidOffsetException e) {
             resetPositions(e);
-        }
-    }
-
-    /**
-     * Stores the positions of partitions that have returned nothing yet, so that their lag is known. Warns if a
-     * position is missing, because the consumer reports this only at INFO.
-     */
-    private void checkIdlePartitions() {
-        if (System.nanoTime() - nextIdleCheck < 0) {
-            return;
-        }
-        nextIdleCheck = System.nanoTime() + IDLE_CHECK_INTERVAL.toNanos();
-        List<PartitionQueue> waiting = new ArrayList<>();
-        for (PartitionQueue queue : List.copyOf(queues.values())) {
-            try {
-                if (queue.polls.get() == 0 && isReadable(queue) && waiting.size() < MAX_MISSING_POSITIONS) {
-                    queue.idlePosition = consumer.position(queue.partition, Duration.ZERO);
-                }
-            } catch (TimeoutException e) {
-                waiting.add(queue);
-            } catch (IllegalStateException e) {
-                LOG.debug("{}: the next poll will report a lost partition", lane, e);
-            }
-        }
-        if (!waiting.isEmpty()) {
-            LOG.warn(
-                    "{}: cannot read {} yet. Either these partitions have no leader, or an earlier member of the group"
-                            + " has left a transaction open. The broker aborts such a transaction after the"
-                            + " transaction.timeout.ms of that member",
-                    lane,
-                    waiting);
         }
     }
 
@@ -272,7 +233,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     @Override
     public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
         LOG.info("{}: assigned {}", lane, partitions);
-        nextIdleCheck = System.nanoTime() + FIRST_IDLE_CHECK.toNanos();
+        idlePositions.partitionsAssigned();
         updateGroupMetadata();
         Set<String> topics = partitions.stream().map(TopicPartition::topic).collect(Collectors.toSet());
         Map<String, Optional<Uuid>> ids =

@@ -4,7 +4,9 @@ import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
+import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import java.net.ConnectException;
@@ -13,16 +15,18 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The log names each failed record once, with its cause. */
+/** The log names each failed record once, with its cause. The log or the lag shows a partition that waits. */
 abstract class ProcessorLogContract extends ProcessorContract {
     private static final String EXCEPTION = "java.lang.IllegalStateException: unknown currency";
 
@@ -228,5 +232,40 @@ abstract class ProcessorLogContract extends ProcessorContract {
             awaitLagZero(topics);
         }
         assertThat(probe().committedValues(topics.out())).containsExactly("0:0001");
+    }
+
+    @Test
+    void theLagIncludesRecordsBehindAnOpenTransactionAlsoAfterARestart() throws Exception {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+        Processor first = start(withDefaults(topics).on(topics.input(), topics.copy()));
+        awaitLagZero(topics);
+        first.close();
+        AtomicLong lag = new AtomicLong();
+        ProcessorListener listener = new ProcessorListener() {
+            @Override
+            public void onLag(int lane, long offsets) {
+                lag.set(offsets);
+            }
+        };
+        Map<String, Object> properties = Map.of(
+                "bootstrap.servers",
+                bootstrapServers(),
+                "transactional.id",
+                topics.group() + "-upstream",
+                "transaction.timeout.ms",
+                300_000);
+        try (var upstream = new KafkaProducer<>(properties, new StringSerializer(), new StringSerializer())) {
+            upstream.initTransactions();
+            upstream.beginTransaction();
+            upstream.send(new ProducerRecord<>(topics.in(), "key", "open")).get();
+            feed(topics, 0, 100);
+
+            start(withDefaults(topics).listener(listener).on(topics.input(), topics.copy()));
+
+            eventually("the lag").until(lag::get, offsets -> offsets >= 100);
+            upstream.commitTransaction();
+            eventually("the lag").until(lag::get, offsets -> offsets == 0);
+        }
     }
 }
