@@ -1,7 +1,6 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.share.ShareCapability;
-import io.github.kafkatxn.internal.wire.MissingCapabilityException;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
@@ -100,14 +99,13 @@ final class ClusterCheck {
         int transaction = level(features, "transaction.version");
         canLimitAcquiredRecords = level(features, "metadata.version") >= METADATA_VERSION_4_2;
         if (share < 1) {
-            throw new MissingCapabilityException(
-                    "the cluster does not support share groups (KIP-932): share.version is " + share
-                            + ". Set it to 1 or higher with kafka-features.sh");
+            throw new ConfigException("the cluster does not support share groups (KIP-932): share.version is " + share
+                    + ". Set it to 1 or higher with kafka-features.sh");
         }
         String missing = ShareCapability.missing(features.keySet())
                 .orElse(transaction < 2 ? "transaction.version 2 (it is " + transaction + ")" : null);
         if (missing != null && !settings.atLeastOnce) {
-            throw new MissingCapabilityException("the cluster cannot include share acknowledgements in a transaction"
+            throw new ConfigException("the cluster cannot include share acknowledgements in a transaction"
                     + " (KIP-1289), because it does not have " + missing
                     + ". If duplicate outputs are acceptable, call atLeastOnce() (Spring Boot: at-least-once=true)");
         }

@@ -427,7 +427,8 @@ final class CommitLoop {
         if (doubled.compareTo(longestTransaction) <= 0) {
             settings = settings.toBuilder()
                     .transactionTimeout(doubled)
-                    .callTimeout(settings.callTimeout().multipliedBy(2))
+                    .callTimeout(Duration.ofMillis(Math.min(
+                            Integer.MAX_VALUE, 2 * settings.callTimeout().toMillis())))
                     .build();
         }
     }

@@ -60,7 +60,8 @@ public final class ProcessorBuilder<P extends Processor> {
 
     ProcessorBuilder(String bootstrapServers, String groupId, boolean shareGroup, Function<Settings, P> create) {
         this.create = create;
-        this.groupId = groupId;
+        // The consumer trims the id, and the admin client must ask for the offsets of the same group.
+        this.groupId = Objects.requireNonNull(groupId, "groupId").trim();
         this.shareGroup = shareGroup;
         clientProperty("bootstrap.servers", bootstrapServers);
     }
@@ -252,8 +253,8 @@ public final class ProcessorBuilder<P extends Processor> {
     }
 
     /**
-     * Maximum number of calls of the transform for a record that fails, default 3. Failures of the Kafka cluster and
-     * outages of other systems do not count.
+     * Maximum number of calls of the transform for a record that fails, default 3. The wait between two attempts grows
+     * from 10 ms to 1 s. Failures of the Kafka cluster and outages of other systems do not count.
      *
      * @param attempts at least 1
      * @return this
@@ -271,9 +272,9 @@ public final class ProcessorBuilder<P extends Processor> {
      * causes. Each call of this method adds a predicate, and one match is enough.
      *
      * <p>The usual connection errors and timeouts of sockets, HTTP clients, SQL, Spring Data and schema registries are
-     * always outages. The guide {@code failures.md} lists them. To make such a failure a dead letter, throw a
-     * {@link RejectedRecordException}. In a {@code JdbcTransform}, create it without the database's exception as its
-     * cause.
+     * always outages. The guide {@code failures.md} lists them. If the record itself causes such a failure, throw a
+     * {@link RejectedRecordException} to make it a dead letter. In a {@code JdbcTransform}, create it without the
+     * database's exception as its cause.
      *
      * @param predicate returns true for an outage; must be thread-safe
      * @return this
@@ -285,7 +286,8 @@ public final class ProcessorBuilder<P extends Processor> {
 
     /**
      * The processor stops if a record waits longer than this for the end of an outage, or if a lane cannot commit for
-     * this time because of the Kafka cluster. Default one year: the processor continues after any outage.
+     * this time because of the Kafka cluster. Default one year: the processor continues after any outage. After a
+     * pause, the wait of a record starts again.
      *
      * @param time at least 1 ms
      * @return this

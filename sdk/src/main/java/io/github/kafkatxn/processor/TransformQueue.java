@@ -32,6 +32,9 @@ final class TransformQueue {
     /** After this time a worker continues with another partition. */
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+    /** After this many failed attempts, a record shares the workers with other records instead of preceding them. */
+    private static final int ATTEMPTS_WITH_PRIORITY = 5;
+
     private static final Comparator<BufferedRecord> BY_OFFSET = Comparator.comparingLong(each -> each.input.offset());
 
     /** The records of one partition that are not transformed. */
@@ -90,8 +93,8 @@ final class TransformQueue {
     private volatile long nextRetry = Long.MAX_VALUE;
 
     /**
-     * Before this time other records are more important than retries. Otherwise attempts that wait for a connection
-     * timeout could take all the time of the workers during an outage.
+     * Before this time other records are more important than retries. Otherwise slow attempts could take all the time
+     * of the workers, during an outage or with a high {@code maxAttempts}.
      */
     private volatile long noRetryBefore = System.nanoTime();
 
@@ -290,7 +293,7 @@ final class TransformQueue {
         try {
             long now = System.nanoTime();
             record.retryAt = now + delay.toNanos();
-            if (outage) {
+            if (outage || record.failedAttempts >= ATTEMPTS_WITH_PRIORITY) {
                 noRetryBefore = now + (now - record.startedAt) / parallelism;
             }
             block(record, outage);
@@ -333,6 +336,10 @@ final class TransformQueue {
     void setPaused(boolean paused) {
         lock.lock();
         try {
+            if (this.paused && !paused) {
+                // Otherwise the pause would count for giveUpAfter.
+                retries.forEach(record -> record.waitingSince = System.nanoTime());
+            }
             this.paused = paused;
             work.signalAll();
             timer.signalAll();

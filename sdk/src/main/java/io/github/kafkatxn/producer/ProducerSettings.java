@@ -64,7 +64,9 @@ public final class ProducerSettings {
         this.givenCallTimeout = builder.callTimeout;
         this.callTimeout = Objects.requireNonNullElse(
                 givenCallTimeout, Duration.ofMillis(Math.max(block, DEFAULT_CALL_TIMEOUT.toMillis())));
-        this.transactionalId = String.valueOf(resolved.get(ProducerConfig.TRANSACTIONAL_ID_CONFIG));
+        // KafkaProducer trims the id, and the requests of this library must have the same one.
+        this.transactionalId = String.valueOf(resolved.get(ProducerConfig.TRANSACTIONAL_ID_CONFIG))
+                .trim();
         this.given = Map.copyOf(builder.properties);
         this.properties = Map.copyOf(ProducerProperties.effective(resolved, transactionalId, callTimeout));
         this.transactionTimeout = ProducerProperties.check(properties, callTimeout);

@@ -127,8 +127,9 @@ public final class TransactionalShareConsumer<K, V> implements AutoCloseable {
                     + " is not allowed, set it to " + EXPLICIT
                     + ". Otherwise the next poll accepts records whose transaction is not committed");
         }
+        // KafkaShareConsumer trims the id too.
         return new TransactionalShareConsumer<>(
-                group.toString(), new KafkaShareConsumer<>(all, keyDeserializer, valueDeserializer));
+                group.toString().trim(), new KafkaShareConsumer<>(all, keyDeserializer, valueDeserializer));
     }
 
     /**

@@ -88,6 +88,16 @@ class ProcessorBuilderTest {
         assertThat(settings.producer.transactionTimeout()).hasSeconds(20);
     }
 
+    /** With the offsets of another group, the processor would take a commit in doubt for an abort. */
+    @Test
+    void theGroupIdIsTrimmedAsByTheConsumer() {
+        var builder = ExactlyOnceProcessor.builder("localhost:9092", " payments\n")
+                .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {});
+
+        assertThat(Settings.of(builder).groupId).isEqualTo("payments");
+        assertThat(Settings.of(builder).producer.transactionalId()).startsWith("payments/");
+    }
+
     @Test
     void theGroupIdMustNotComeFromAConfigProvider() {
         assertThatThrownBy(() -> ExactlyOnceProcessor.builder("localhost:9092", "${file:/etc/kafka.properties:group}")

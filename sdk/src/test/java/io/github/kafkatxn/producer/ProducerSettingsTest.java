@@ -22,6 +22,16 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ProducerSettingsTest {
 
     @Test
+    void theTransactionalIdIsTrimmedAsByTheClient() {
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers("localhost:9092")
+                .transactionalId(" payments ")
+                .build();
+
+        assertThat(settings.transactionalId()).isEqualTo("payments");
+    }
+
+    @Test
     void hasDefaultsForTransactions() {
         ProducerSettings settings = valid().build();
 

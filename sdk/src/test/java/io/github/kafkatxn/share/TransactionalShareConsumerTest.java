@@ -42,6 +42,13 @@ class TransactionalShareConsumerTest {
     }
 
     @Test
+    void theGroupIdIsTrimmedAsByTheClient() {
+        try (TransactionalShareConsumer<String, String> consumer = create(Map.of("group.id", " workers "))) {
+            assertThat(consumer.shareGroupMetadata().orElseThrow().groupId()).isEqualTo("workers");
+        }
+    }
+
+    @Test
     void theGroupIdMayComeFromAConfigProvider(@TempDir Path folder) throws IOException {
         Path file = Files.writeString(folder.resolve("kafka.properties"), "group=workers");
         try (TransactionalShareConsumer<String, String> consumer = create(Map.of(

@@ -1,0 +1,52 @@
+package io.github.kafkatxn.processor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class TransformQueueTest {
+    private final Settings settings = Settings.of(ExactlyOnceProcessor.builder("localhost:9092", "group")
+            .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {}));
+    private final TransformQueue transforms = new TransformQueue(settings, new CommitQueue(Duration.ZERO, () -> 1));
+    private final long anHourAgo = System.nanoTime() - Duration.ofHours(1).toNanos();
+
+    @ParameterizedTest
+    @CsvSource({"2, true", "5, false"})
+    void onlyTheFirstRetriesOfASlowRecordPrecedeOtherRecords(int failedAttempts, boolean precedes)
+            throws InterruptedException {
+        BufferedRecord failing = record(0);
+        BufferedRecord other = record(1);
+        failing.failedAttempts = failedAttempts;
+        failing.startedAt = anHourAgo;
+
+        transforms.retryLater(failing, Duration.ZERO, false);
+        transforms.add(List.of(other));
+
+        assertThat(transforms.take()).containsExactly(precedes ? failing : other);
+        assertThat(transforms.take()).containsExactly(precedes ? other : failing);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void resumingStartsTheWaitForAnOutageAgainOnlyAfterAPause(boolean paused) {
+        BufferedRecord waiting = record(0);
+        waiting.waitingSince = anHourAgo;
+        transforms.retryLater(waiting, Duration.ZERO, true);
+
+        transforms.setPaused(paused);
+        transforms.setPaused(false);
+
+        assertThat(waiting.waitingSince != anHourAgo).isEqualTo(paused);
+    }
+
+    private BufferedRecord record(int partition) {
+        PartitionQueue queue = new PartitionQueue(new TopicPartition("in", partition), settings.route("in"));
+        return new BufferedRecord(queue, new ConsumerRecord<>("in", partition, 0, new byte[0], new byte[0]));
+    }
+}
