@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
@@ -27,6 +28,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.metrics.JmxReporter;
@@ -236,17 +238,40 @@ class OnH2Test extends DatabaseContract {
         }
     }
 
-    @Test
-    void anOutboxThatClosesImmediatelySendsTheWaitingRows(ReferenceCluster kafka) throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anOutboxThatClosesImmediatelySendsTheWaitingRows(boolean interrupted, ReferenceCluster kafka)
+            throws Exception {
         Outbox closed = shop.outbox(shop.database);
         closed.close();
         shop.send(closed, List.of("a"));
 
-        Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
-                .start()
-                .close();
+        Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
+                .start();
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        outbox.close();
 
-        assertThat(shop.valuesUntil(shop.payments, "a")).containsExactly("a");
+        assertThat(Thread.interrupted()).isEqualTo(interrupted);
+        assertThat(kafka.records(shop.payments.name()))
+                .extracting(TopicRecord::value)
+                .containsExactly("a");
+    }
+
+    @Test
+    void theOutboxSaysWhatToDoWithARowForAMissingPartition(ReferenceCluster kafka) throws Exception {
+        try (Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
+                        .property("max.block.ms", 1_000)
+                        .start();
+                Connection connection = shop.pool.getConnection()) {
+            connection.setAutoCommit(false);
+            outbox.send(connection, shop.payments, new ProducerRecord<>(shop.payments.name(), 99, "a", "a"));
+            connection.commit();
+
+            Shop.await(() -> outbox.failure().toString().contains("Partition 99"));
+            assertThat(outbox.failure().toString()).contains("create it, or delete the row");
+        }
     }
 
     @Test

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * For code without Kafka input, such as web requests.
  *
  * <p>{@link #send} inserts the record into a table of {@link Database#createTables()}. Each instance has a relay
- * thread. One relay at a time sends the rows to Kafka and deletes them. It continues after every failure.
+ * thread. One relay at a time sends the rows to Kafka and deletes them. It tries again after every failure, and never
+ * skips a record. If Kafka rejects one, all later records wait; see {@link #failure()}.
  *
  * <p>The records of one database transaction keep their order. They follow the records of all transactions that had
  * committed before the call of {@code send}. Consumers may see the first records of a transaction before the last ones.
@@ -126,9 +127,10 @@ public final class Outbox implements AutoCloseable {
     }
 
     /**
-     * Stops the relay, and waits at most 10 seconds. First sends the waiting records for up to 4 seconds, unless
-     * another relay is active. If the active relay has shown no heartbeat since this outbox started, this method takes
-     * over, at the earliest 2 seconds after the start. Another instance or the next start sends the remaining records.
+     * Stops the relay, and waits at most 10 seconds, also if the thread is interrupted. First sends the waiting records
+     * for up to 4 seconds, unless another relay is active. If the active relay has shown no heartbeat since this outbox
+     * started, this method takes over, at the earliest 2 seconds after the start. Another instance or the next start
+     * sends the remaining records.
      */
     @Override
     public void close() {

@@ -236,12 +236,20 @@ final class OutboxRelay {
                                     .map(ProducerRecord::topic)
                                     .distinct()
                                     .toList() + ": " + error.description()
-                            + (records.size() == 1 && error.recordLevel()
-                                    ? " Make the topic accept the record, or delete the row."
-                                    : ""),
+                            + (records.size() == 1 ? adviceForRow(error) : ""),
                     error.cause());
         }
         return position.get().offset();
+    }
+
+    private static String adviceForRow(TxnError error) {
+        if (error.recordLevel()) {
+            return " All later rows wait. Make the topic accept the record, or delete the row.";
+        }
+        // KafkaProducer reports a missing topic or partition only as a timeout.
+        return String.valueOf(error.cause().getMessage()).contains("not present in metadata")
+                ? " All later rows wait. If the topic or the partition does not exist, create it, or delete the row."
+                : "";
     }
 
     private void failed(Throwable cause) {
@@ -268,11 +276,7 @@ final class OutboxRelay {
     void close() {
         closedAt = System.nanoTime();
         closed.countDown();
-        try {
-            thread.join(CLOSE_TIMEOUT.toMillis());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        awaitEnd();
         TransactionalProducer<byte[], byte[]> current = producer;
         if (thread.isAlive() && current != null) {
             LOG.warn("{}: the relay has not finished in time. The next active relay sends the remaining records", name);
@@ -284,6 +288,22 @@ final class OutboxRelay {
                     name,
                     tables.table(),
                     String.valueOf(failure));
+        }
+    }
+
+    /** Waits despite an interrupt, because the rows of a job would otherwise wait for its next start. */
+    private void awaitEnd() {
+        boolean interrupted = false;
+        long end = closedAt + CLOSE_TIMEOUT.toNanos();
+        while (thread.isAlive() && end - System.nanoTime() > 0) {
+            try {
+                TimeUnit.NANOSECONDS.timedJoin(thread, end - System.nanoTime());
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
         }
     }
 }
