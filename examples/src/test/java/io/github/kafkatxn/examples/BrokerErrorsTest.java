@@ -42,8 +42,7 @@ class BrokerErrorsTest {
 
     private static final Path GUIDE = Path.of("..", "sdk", "docs", "broker-errors.md");
     private static final String TABLE = "| request | errors | actions |\n|---|---|---|\n";
-    private static final Pattern ADVICE =
-            Pattern.compile("change (.*?)(?: before trying again|; replaying it fails again|, then create)");
+    private static final Pattern ADVICE = Pattern.compile("change (.*?)(?: before trying again|, then create)");
 
     @Test
     void everyRecordIsWrittenOnce() throws Exception {

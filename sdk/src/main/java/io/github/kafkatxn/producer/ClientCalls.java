@@ -51,10 +51,6 @@ final class ClientCalls implements AutoCloseable {
                         .build());
     }
 
-    Retry.EventPublisher retryEvents() {
-        return retry.getEventPublisher();
-    }
-
     /**
      * Makes a call once.
      *
@@ -84,11 +80,9 @@ final class ClientCalls implements AutoCloseable {
                     interrupted = true;
                     Thread.interrupted();
                 } catch (RuntimeException e) {
-                    // The attempts do not throw, so an event consumer or interval function of the application has
-                    // thrown this.
+                    // The attempts do not throw, so the interval function of the application has thrown this.
                     LOG.warn(
-                            "{}: an event consumer or interval function of the retries has thrown an exception; "
-                                    + "the call is not repeated",
+                            "{}: the interval function of the retries has thrown an exception; the call is not repeated",
                             retry.getName(),
                             e);
                     return last;

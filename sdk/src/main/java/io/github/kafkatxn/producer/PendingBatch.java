@@ -1,5 +1,6 @@
 package io.github.kafkatxn.producer;
 
+import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.client.RecordSize;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Action;
@@ -20,6 +21,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -154,7 +156,7 @@ final class PendingBatch {
             return "a producer waited for the transaction coordinator";
         }
         return "a producer was sending the records to the topics " + topics()
-                + (hasMetadata ? "" : ", or waited for their metadata. Check that these topics exist");
+                + (hasMetadata ? "" : ", or waited for their metadata");
     }
 
     /** {@return whether no producer has tried to send this batch yet} */
@@ -251,7 +253,9 @@ final class PendingBatch {
         TxnError earlier = lastFailure;
         boolean canRepeat = !(why instanceof IllegalStateException || why instanceof InterruptedException);
         String last = earlier == null ? "" : " Last failure: " + earlier.description();
-        String advice = producerSettings != null && canRepeat ? TimeoutAdvice.ofDelivery(producerSettings) : "";
+        String advice = producerSettings != null && canRepeat && !namesCause(earlier)
+                ? TimeoutAdvice.ofDelivery(producerSettings)
+                : "";
         return new BatchResult.NotCommitted(new TxnError(
                 earlier == null ? Operation.SEND : earlier.operation(),
                 canRepeat ? ErrorCategory.RETRIABLE : ErrorCategory.APPLICATION_RECOVERABLE,
@@ -264,15 +268,21 @@ final class PendingBatch {
                         + (last.contains(advice) ? "" : " " + advice) + " Next: " + nextStep(why)));
     }
 
+    /** A failed initialisation has its own diagnosis. */
+    private static boolean namesCause(@Nullable TxnError error) {
+        return error != null
+                && (error.operation() == Operation.INIT
+                        || Causes.find(error.cause(), UnknownTopicOrPartitionException.class::isInstance) != null);
+    }
+
     private String nextStep(Throwable why) {
         if (why instanceof IllegalStateException) {
             return "send the batch with another pool.";
         }
         return why instanceof InterruptedException
                 ? "end this thread, or clear the interrupt flag before you repeat the call."
-                : "make the same call again; if this happens often, "
-                        + (producerSettings == null ? "" : "check these causes, ")
-                        + "read the log of the pool, or increase the timeout of run().";
+                : "make the same call again; if this happens often, read the log of the pool, or increase the timeout"
+                        + " of run().";
     }
 
     private static String describe(Throwable why) {

@@ -13,7 +13,6 @@ import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import io.github.resilience4j.core.IntervalFunction;
-import io.github.resilience4j.retry.Retry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -275,21 +274,6 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
     public Map<MetricName, ? extends Metric> metrics() {
         ProducerCore<K, V> c = core;
         return c == null ? Map.of() : c.client.metrics();
-    }
-
-    /**
-     * The events of the retries within init, commit and abort. The producer that {@link #recreate()} returns has
-     * another publisher; a {@link TransactionListener} receives the retries of both.
-     *
-     * @return the publisher, at which the application can register event consumers
-     * @throws IllegalStateException before {@link #init()}
-     */
-    public Retry.EventPublisher retryEvents() {
-        ProducerCore<K, V> c = core;
-        if (c == null) {
-            throw new IllegalStateException("call init() first: the retries belong to the connected client");
-        }
-        return c.calls.retryEvents();
     }
 
     /**

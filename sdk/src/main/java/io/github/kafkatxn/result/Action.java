@@ -45,7 +45,8 @@ public enum Action {
 
     /**
      * A person must change a setting, a permission, a record or the code. The message names it. If a transaction is
-     * open, abort it or close the producer. Do not repeat the work before the change.
+     * open, abort it or close the producer. Do not repeat the work before the change. After
+     * {@link BatchResult.InDoubt}, look for the records instead.
      */
     STOP
 }

@@ -103,8 +103,8 @@ final class ErrorText {
             text.append("close this producer, change ").append(change);
             text.append(", then create one").append(SAME_ID).append('.');
         } else if (recordLevel) {
-            text.append("abort, and skip or dead-letter the record, or change ").append(change);
-            text.append("; replaying it fails again.");
+            text.append("abort, and change ").append(change);
+            text.append(" before trying again. If the record itself is invalid, write a dead letter instead.");
         } else {
             boolean nothingToEnd = operation == Operation.INIT
                     || operation == Operation.BEGIN

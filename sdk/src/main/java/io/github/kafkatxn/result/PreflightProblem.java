@@ -10,7 +10,7 @@ public record PreflightProblem(Severity severity, String message) {
 
     /** The effect of a problem on the processor. */
     public enum Severity {
-        /** The processor will stop because of this problem. */
+        /** The processor will stop, unless the problem ends in time, for example because a broker creates the topic. */
         ERROR,
         /** The processor can work, but records are at risk; or a part of the check has no result. */
         WARNING

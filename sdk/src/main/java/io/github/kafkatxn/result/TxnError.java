@@ -17,7 +17,8 @@ import org.apache.kafka.common.TopicPartition;
  *     producer with the same transactional id and read the committed offsets. With transaction version 1, a commit
  *     after the transaction timeout is also in doubt. With version 2, the coordinator reports that such a transaction
  *     was not committed
- * @param recordLevel whether one record is invalid. It will probably fail again, so skip it or write a dead letter
+ * @param recordLevel whether a serde, the partitioner or a broker has rejected a record. It will probably fail again. A
+ *     wrong setting or a missing schema rejects good records too, so check the cause before you write a dead letter
  * @param message what failed, why, and the next step
  */
 public record TxnError(

@@ -142,23 +142,12 @@ class ClientCallsTest {
     }
 
     @Test
-    void anEventConsumerThatThrowsAfterASuccessDoesNotChangeTheResult() {
-        ClientCalls calls = calls(maxAttempts(10));
-        calls.retryEvents().onSuccess(event -> {
-            throw new IllegalStateException("exception of the event consumer");
-        });
-
-        assertThat(calls.untilAnswered(Operation.COMMIT, withinSeconds(60), failingTimes(1)))
-                .isNull();
-        assertThat(attempts).hasValue(2);
-    }
-
-    @Test
-    void anEventConsumerThatThrowsDuringARetryEndsTheRetries() {
-        ClientCalls calls = calls(maxAttempts(10));
-        calls.retryEvents().onRetry(event -> {
-            throw new IllegalStateException("exception of the event consumer");
-        });
+    void anIntervalFunctionThatThrowsEndsTheRetries() {
+        ClientCalls calls = calls(RetryConfig.custom()
+                .intervalFunction(attempt -> {
+                    throw new IllegalStateException("exception of the interval function");
+                })
+                .build());
 
         assertThat(calls.untilAnswered(Operation.COMMIT, withinSeconds(60), failingTimes(9)))
                 .isInstanceOf(TimeoutException.class);

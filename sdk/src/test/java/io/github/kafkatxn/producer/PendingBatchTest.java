@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PendingBatchTest {
 
     @Test
-    void aMissedDeadlineSuggestsAMissingTopicUntilTheClientKnowsIt() {
+    void aMissedDeadlineNamesTheMetadataOfATopicUntilTheClientKnowsIt() {
         for (boolean known : List.of(false, true)) {
             PendingBatch batch = new PendingBatch(
                     List.of(new ProducerRecord<>("out", new byte[0])), Deadline.in(Duration.ZERO), null);
@@ -28,7 +28,7 @@ class PendingBatchTest {
 
             assertThat(batch.await(() -> ""))
                     .asString()
-                    .contains(known ? "topics [out]. " : "Check that these topics exist");
+                    .contains(known ? "topics [out]. " : "waited for their metadata");
         }
     }
 

@@ -95,17 +95,17 @@ class ErrorClassifierInTransactionTest {
                 row(SEND, Errors.MESSAGE_TOO_LARGE, USABLE, INVALID_CONFIGURATION, STOP)
                         .recordLevel("max.request.size"),
                 row(SEND, new SerializationException("no"), USABLE, INVALID_CONFIGURATION, STOP)
-                        .recordLevel("skip or dead-letter the record, or change the serializer"),
+                        .recordLevel("abort, and change the serializer"),
                 row(SEND, Errors.INVALID_RECORD, USABLE, INVALID_CONFIGURATION, STOP)
                         .recordLevel("cleanup.policy"),
                 row(SEND, invalidNeighbour(), USABLE, INVALID_CONFIGURATION, STOP)
-                        .recordLevel("dead-letter"),
+                        .recordLevel("write a dead letter"),
                 row(SEND, Errors.INVALID_TIMESTAMP, USABLE, INVALID_CONFIGURATION, STOP)
                         .recordLevel("message.timestamp.before.max.ms"),
                 row(SEND, Errors.POLICY_VIOLATION, USABLE, INVALID_CONFIGURATION, STOP)
-                        .recordLevel("dead-letter"),
+                        .recordLevel("write a dead letter"),
                 row(SEND, new NullPointerException("serializer"), USABLE, APPLICATION_RECOVERABLE, STOP)
-                        .recordLevel("dead-letter"),
+                        .recordLevel("write a dead letter"),
                 row(SEND, Errors.RECORD_LIST_TOO_LARGE, USABLE, INVALID_CONFIGURATION, STOP)
                         .withMessage("batch.size"),
                 row(SEND, Errors.TOPIC_AUTHORIZATION_FAILED, USABLE, INVALID_CONFIGURATION, STOP)

@@ -117,7 +117,7 @@ class ErrorClassifierTest {
                 row(TRANSFORM, new RuntimeException("bug"), UNUSABLE, APPLICATION_RECOVERABLE, RECREATE),
                 row(TRANSFORM, new TimeoutException("lookup"), USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(TRANSFORM, new SerializationException("bytes"), USABLE, INVALID_CONFIGURATION, STOP)
-                        .recordLevel("dead-letter"));
+                        .recordLevel("write a dead letter"));
     }
 
     /**

@@ -4,7 +4,6 @@ import static io.github.kafkatxn.contract.Calls.error;
 import static io.github.kafkatxn.contract.Calls.groupMetadata;
 import static io.github.kafkatxn.contract.Calls.rejection;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
@@ -35,11 +34,9 @@ abstract class UsageContract extends ProducerContract {
 
         assertThat(error(producer.beginTransaction()).message()).contains("init()");
         assertThat(producer.metrics()).isEmpty();
-        assertThatIllegalStateException().isThrownBy(producer::retryEvents);
 
         producer.init().orElseThrow();
         assertThat(producer.metrics()).isNotEmpty();
-        assertThat(producer.retryEvents()).isNotNull();
         assertThat(producer.init().isSuccess()).as("a second init").isTrue();
         assertCanCommit(producer);
     }
