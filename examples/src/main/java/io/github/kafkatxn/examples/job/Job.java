@@ -181,6 +181,7 @@ public final class Job {
         Verdict verdict = outputs.verdict(guarantee, sent, complete);
         out.println();
         out.print(Report.table(counters));
+        out.println("An instance cannot report the last moments before it is killed, so these sums can be too low.");
         out.println();
         if (guarantee == Guarantee.AT_LEAST_ONCE) {
             out.println(

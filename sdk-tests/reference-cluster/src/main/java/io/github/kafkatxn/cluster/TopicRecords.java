@@ -174,7 +174,8 @@ final class TopicRecords {
                                                 .map(ClusterState.Group::id)
                                                 .toList()
                                 : "group " + group + " still has unprocessed records after " + MAX_WAIT + ": "
-                                        + lag(group, topics, Integer.MAX_VALUE));
+                                        + lag(group, topics, Integer.MAX_VALUE)
+                                        + ". If a processor has stopped or waits, its log says why");
             }
             pause();
             lag = lag(group, topics, 1);
