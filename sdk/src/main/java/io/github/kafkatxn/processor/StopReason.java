@@ -7,6 +7,7 @@ import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.util.Optional;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,8 +61,10 @@ public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
     static StopReason of(TxnError error) {
         boolean configuration = error.category() == ErrorCategory.INVALID_CONFIGURATION
                 || (error.operation() == Operation.INIT && error.cause() instanceof KafkaException);
-        // The processor ends its transactions itself.
-        String message = error.message().replace("end the transaction if one is open, and ", "");
+        // A ConfigException has its own advice. The processor ends its transactions itself.
+        String message = error.cause() instanceof ConfigException
+                ? error.description()
+                : error.message().replace("end the transaction if one is open, and ", "");
         return of(configuration ? Kind.CONFIGURATION : Kind.UNEXPECTED, message, error.cause());
     }
 

@@ -196,6 +196,9 @@ final class PendingBatch {
     /** Ends the batch after a permanent error. Removes the advice to abort, because the caller has no transaction. */
     void reject(TxnError error) {
         String next = error.recordLevel() ? " Next: change the record, or " : " Next: change ";
+        // The caller of a pool has no transaction to abort, and no input record for a dead letter.
+        String message =
+                error.message().replaceFirst(" Next: .*?change ", next).replaceFirst("; write a dead letter [^.]*", "");
         complete(new BatchResult.NotCommitted(new TxnError(
                 error.operation(),
                 error.category(),
@@ -204,7 +207,7 @@ final class PendingBatch {
                 error.partitions(),
                 false,
                 error.recordLevel(),
-                "The records are not committed: " + error.message().replaceFirst(" Next: .*?change ", next))));
+                "The records are not committed: " + message)));
     }
 
     /**

@@ -104,7 +104,7 @@ final class ErrorText {
             text.append(", then create one").append(SAME_ID).append('.');
         } else if (recordLevel) {
             text.append("abort, and change ").append(change);
-            text.append(" before trying again. If the record itself is invalid, write a dead letter instead.");
+            text.append(" before trying again; write a dead letter only if the record itself is invalid.");
         } else {
             boolean nothingToEnd = operation == Operation.INIT
                     || operation == Operation.BEGIN

@@ -40,7 +40,7 @@ public record TxnError(
      * @param cause not null
      * @param partitions without null keys and values
      * @param inDoubt whether the transaction may have been committed
-     * @param recordLevel whether one record is invalid
+     * @param recordLevel whether a serde, the partitioner or a broker has rejected a record
      * @param message not null
      */
     public TxnError {

@@ -142,7 +142,8 @@ class PoolResultsTest extends ProducerContract {
         try (TransactionPool<String, String> pool = pool(defaults(), 1)) {
             assertThat(send(pool, LONG, out, "x".repeat(2_000_000)))
                     .asString()
-                    .contains("Next: change the record, or the limits");
+                    .contains("Next: change the record, or the limits")
+                    .doesNotContain("dead letter");
             assertThat(send(pool, LONG, "no spaces", "a")).asString().contains("Next: change the name of the topic");
         }
     }

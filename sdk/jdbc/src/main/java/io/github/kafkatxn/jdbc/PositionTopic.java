@@ -97,10 +97,10 @@ record PositionTopic(String name, Map<String, Object> client) {
             if (!policy.equals(TopicConfig.CLEANUP_POLICY_COMPACT)) {
                 throw new ConfigException(
                         "The relay stores its position in the topic " + name + ", which has cleanup.policy=" + policy
-                                + ". The brokers may have created it again after it was deleted. Set the policy with"
-                                + " kafka-configs.sh --bootstrap-server HOST:PORT --alter --topic " + name
-                                + " --add-config cleanup.policy=compact."
-                                + " If an application uses this topic for its records, give the outbox another name instead");
+                                + ". If an application uses this topic, give the outbox another name, and do not change the policy:"
+                                + " compaction would delete its records. Otherwise the brokers have probably created the topic again"
+                                + " after it was deleted. In that case, run: kafka-configs.sh --bootstrap-server HOST:PORT --alter"
+                                + " --topic " + name + " --add-config cleanup.policy=compact");
             }
         }
     }
