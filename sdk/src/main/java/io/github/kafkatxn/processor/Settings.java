@@ -212,7 +212,7 @@ final class Settings {
         return new Settings(
                 builder,
                 consumer,
-                new OffsetReset(reset == null ? "earliest" : reset.toString()),
+                new OffsetReset(reset == null ? "earliest" : reset.toString().trim()),
                 maxPollInterval,
                 producer);
     }
@@ -242,7 +242,9 @@ final class Settings {
         Map<String, Object> own = new HashMap<>(consumerProperties);
         String suffix = lanes > 1 ? "-" + lane : "";
         own.merge(ConsumerConfig.CLIENT_ID_CONFIG, laneName(lane), (given, ours) -> given + suffix);
-        own.computeIfPresent(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, (name, id) -> id + suffix);
+        own.computeIfPresent(
+                ConsumerConfig.GROUP_INSTANCE_ID_CONFIG,
+                (name, id) -> id.toString().trim() + suffix);
         return own;
     }
 
@@ -354,7 +356,11 @@ final class Settings {
 
     private static void fix(Map<String, Object> properties, String name, String value, String reason) {
         Object given = properties.put(name, value);
-        require(given == null || given.toString().equals(value), name + "=" + given + " is not possible: " + reason);
+        // Like Kafka, ignore surrounding blanks, and the case of a boolean.
+        String text = String.valueOf(given).trim();
+        require(
+                given == null || text.equals(value) || (value.equals("false") && text.equalsIgnoreCase(value)),
+                name + "=" + given + " is not possible: " + reason);
     }
 
     private static Map<String, Object> parse(Map<String, Object> properties) {

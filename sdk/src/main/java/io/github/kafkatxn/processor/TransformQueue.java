@@ -32,9 +32,6 @@ final class TransformQueue {
     /** After this time a worker continues with another partition. */
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** After this many failed attempts, a record shares the workers with other records instead of preceding them. */
-    private static final int ATTEMPTS_WITH_PRIORITY = 5;
-
     private static final Comparator<BufferedRecord> BY_OFFSET = Comparator.comparingLong(each -> each.input.offset());
 
     /** The records of one partition that are not transformed. */
@@ -71,7 +68,6 @@ final class TransformQueue {
 
     private final CommitQueue commits;
     private final TransformOrder order;
-    private final int parallelism;
     private final boolean parallel;
     private final boolean shareGroup;
     private final ReentrantLock lock = new ReentrantLock();
@@ -86,17 +82,7 @@ final class TransformQueue {
     /** The first record of each key is being transformed or is the next one; the others wait for it. */
     private final Map<Object, ArrayDeque<BufferedRecord>> keys = new HashMap<>();
 
-    private final PriorityQueue<BufferedRecord> retries =
-            new PriorityQueue<>(Comparator.comparingLong(record -> record.retryAt));
-
-    /** When the next retry is due, or {@link Long#MAX_VALUE}. */
-    private volatile long nextRetry = Long.MAX_VALUE;
-
-    /**
-     * Before this time other records are more important than retries. Otherwise slow attempts could take all the time
-     * of the workers, during an outage or with a high {@code maxAttempts}.
-     */
-    private volatile long noRetryBefore = System.nanoTime();
+    private final RetryQueue retries;
 
     private boolean timed;
 
@@ -107,7 +93,7 @@ final class TransformQueue {
     TransformQueue(Settings settings, CommitQueue commits) {
         this.commits = commits;
         this.order = settings.order;
-        this.parallelism = settings.parallelism;
+        this.retries = new RetryQueue(settings.parallelism);
         this.parallel = settings.parallelism > 1;
         this.shareGroup = settings.shareGroup;
     }
@@ -149,19 +135,19 @@ final class TransformQueue {
         lock.lock();
         try {
             List<BufferedRecord> taken = new ArrayList<>();
-            while (!closed && !takeRetry(taken, noRetryBefore) && !takeReady(taken) && !takeRetry(taken, nextRetry)) {
-                if (paused || nextRetry == Long.MAX_VALUE || timed) {
+            while (!closed && !takeRetry(taken, true) && !takeReady(taken) && !takeRetry(taken, false)) {
+                if (paused || retries.size() == 0 || timed) {
                     work.await();
                 } else {
                     timed = true;
                     try {
-                        timer.await(nextRetry - System.nanoTime(), TimeUnit.NANOSECONDS);
+                        timer.await(retries.next() - System.nanoTime(), TimeUnit.NANOSECONDS);
                     } finally {
                         timed = false;
                     }
                 }
             }
-            if (nextRetry != Long.MAX_VALUE && !timed) {
+            if (retries.size() > 0 && !timed) {
                 work.signal();
             }
             return taken;
@@ -170,19 +156,10 @@ final class TransformQueue {
         }
     }
 
-    private boolean takeRetry(List<BufferedRecord> taken, long notBefore) {
+    private boolean takeRetry(List<BufferedRecord> taken, boolean onlyUrgent) {
         long now = System.nanoTime();
-        if (paused || nextRetry == Long.MAX_VALUE || now - nextRetry < 0 || now - notBefore < 0) {
-            return false;
-        }
-        taken.add(retries.remove());
-        updateNextRetry();
-        return true;
-    }
-
-    private void updateNextRetry() {
-        BufferedRecord first = retries.peek();
-        nextRetry = first == null ? Long.MAX_VALUE : first.retryAt;
+        boolean take = !paused && (onlyUrgent ? retries.hasUrgent(now) : retries.hasDue(now));
+        return take && taken.add(retries.remove(now));
     }
 
     /**
@@ -193,9 +170,7 @@ final class TransformQueue {
      * @param now the present time
      */
     boolean mustPutBack(PartitionQueue queue, long start, long now) {
-        long next = nextRetry;
-        boolean retry = next != Long.MAX_VALUE && now - next >= 0 && now - noRetryBefore >= 0;
-        return paused || retry || now - start > TURN_NANOS || commits.hasTooManyOutputs(queue);
+        return paused || retries.hasUrgent(now) || now - start > TURN_NANOS || commits.hasTooManyOutputs(queue);
     }
 
     private boolean takeReady(List<BufferedRecord> taken) {
@@ -293,15 +268,11 @@ final class TransformQueue {
         try {
             long now = System.nanoTime();
             record.retryAt = now + delay.toNanos();
-            if (outage || record.failedAttempts >= ATTEMPTS_WITH_PRIORITY) {
-                noRetryBefore = now + (now - record.startedAt) / parallelism;
-            }
             block(record, outage);
             if (outage && record.queue.route.batchTransform() != null) {
                 partition(record).batchOutage = true;
             }
-            retries.add(record);
-            updateNextRetry();
+            retries.add(record, now, outage);
             signal(1);
             timer.signal();
         } finally {
@@ -338,7 +309,7 @@ final class TransformQueue {
         try {
             if (this.paused && !paused) {
                 // Otherwise the pause would count for giveUpAfter.
-                retries.forEach(record -> record.waitingSince = System.nanoTime());
+                retries.restartWaits(System.nanoTime());
             }
             this.paused = paused;
             work.signalAll();

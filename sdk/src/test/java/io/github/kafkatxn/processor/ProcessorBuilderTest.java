@@ -99,6 +99,18 @@ class ProcessorBuilderTest {
     }
 
     @Test
+    void propertiesMayHaveTheFormsThatKafkaAccepts() {
+        Settings settings = Settings.of(builder("localhost:9092")
+                .lanes(2)
+                .consumerProperty("auto.offset.reset", "latest ")
+                .consumerProperty("isolation.level", "read_committed ")
+                .consumerProperty("enable.auto.commit", "False")
+                .consumerProperty("group.instance.id", "pod "));
+
+        assertThat(settings.consumerProperties(1)).containsEntry("group.instance.id", "pod-1");
+    }
+
+    @Test
     void theGroupIdMustNotComeFromAConfigProvider() {
         assertThatThrownBy(() -> ExactlyOnceProcessor.builder("localhost:9092", "${file:/etc/kafka.properties:group}")
                         .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {})

@@ -7,6 +7,7 @@ import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -30,6 +31,21 @@ class TransformQueueTest {
 
         assertThat(transforms.take()).containsExactly(precedes ? failing : other);
         assertThat(transforms.take()).containsExactly(precedes ? other : failing);
+    }
+
+    @Test
+    void aSlowLateAttemptDoesNotDelayTheFirstRetryOfAnotherRecord() throws InterruptedException {
+        BufferedRecord late = record(0);
+        BufferedRecord early = record(1);
+        late.failedAttempts = 5;
+        late.startedAt = anHourAgo;
+        early.failedAttempts = 1;
+
+        transforms.retryLater(late, Duration.ZERO, false);
+        transforms.retryLater(early, Duration.ZERO, false);
+        transforms.add(List.of(record(2)));
+
+        assertThat(transforms.take()).containsExactly(early);
     }
 
     @ParameterizedTest
