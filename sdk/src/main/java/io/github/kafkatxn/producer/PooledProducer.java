@@ -32,11 +32,15 @@ final class PooledProducer extends Thread {
     /** On a slow cluster, init() can need several calls. A new client would lose the progress of the earlier ones. */
     private static final int INITS_PER_CLIENT = 8;
 
+    private static final long LONGEST_PAUSE_MILLIS = 200;
+    private static final int MOST_IDLE_PAUSES = 150;
+
     private final BatchQueue queue;
     private final String firstId;
     private volatile ProducerSettings settings;
     private int replacedIds;
-    private final IntervalFunction backoff = IntervalFunction.ofExponentialRandomBackoff(20, 2, 0.2, 200);
+    private final IntervalFunction backoff =
+            IntervalFunction.ofExponentialRandomBackoff(20, 2, 0.2, LONGEST_PAUSE_MILLIS);
     private volatile TransactionalProducer<byte[], byte[]> producer;
     private int failures;
 
@@ -87,6 +91,9 @@ final class PooledProducer extends Thread {
             cannotConnect(error);
         }
         replaceProducer();
+        if (error != null && error.action() == Action.STOP) {
+            pauseWhileIdle();
+        }
     }
 
     /**
@@ -116,6 +123,16 @@ final class PooledProducer extends Thread {
                                 + ", because the pool adds a suffix. Use an ACL with the pattern type PREFIXED.")
                         : error);
         queue.pause(backoff.apply(++failures));
+    }
+
+    /**
+     * Waits longer after each permanent error, because each new client logs many lines. A call of the pool ends the
+     * wait.
+     */
+    private void pauseWhileIdle() {
+        for (int i = 0; i < Math.min(failures, MOST_IDLE_PAUSES) && !queue.hasWaiting(); i++) {
+            queue.pause(LONGEST_PAUSE_MILLIS);
+        }
     }
 
     /**
