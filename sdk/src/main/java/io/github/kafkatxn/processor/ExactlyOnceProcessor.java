@@ -41,19 +41,6 @@ public final class ExactlyOnceProcessor extends Processor {
     }
 
     /**
-     * Starts no more transforms until {@link #resume()}, and returns immediately. Running transforms end, and the
-     * processor commits their outputs. It keeps its partitions and still reports its lag. Other instances continue.
-     */
-    public void pause() {
-        lanes.forEach(lane -> lane.transforms.setPaused(true));
-    }
-
-    /** Ends a {@link #pause()}, and returns immediately. Does nothing if the processor is not paused. */
-    public void resume() {
-        lanes.forEach(lane -> lane.transforms.setPaused(false));
-    }
-
-    /**
      * {@return the offset of the first record that is not committed, for each partition of this instance} A partition
      * without new records can be missing for about 10 seconds after its assignment. Does not ask a broker.
      */

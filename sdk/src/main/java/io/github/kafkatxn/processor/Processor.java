@@ -160,6 +160,23 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     }
 
     /**
+     * Starts no more transforms until {@link #resume()}, and returns immediately. Running transforms end, and the
+     * processor commits their outputs. Other instances continue.
+     *
+     * <p>In a consumer group, the processor keeps its partitions and still reports its lag. In a share group, each lane
+     * still acquires the records of one poll, and keeps them. The other members then wait for these records after
+     * {@code share.partition.max.record.locks} further ones.
+     */
+    public final void pause() {
+        lanes.forEach(lane -> lane.transforms.setPaused(true));
+    }
+
+    /** Ends a {@link #pause()}, and returns immediately. Does nothing if the processor is not paused. */
+    public final void resume() {
+        lanes.forEach(lane -> lane.transforms.setPaused(false));
+    }
+
+    /**
      * Asks the processor to stop, and returns immediately. The processor lets running transforms end, commits their
      * outputs and closes its clients. After half of the {@linkplain ProcessorBuilder#shutdownTimeout shutdown timeout}
      * it interrupts transforms that still run, and discards their outputs.

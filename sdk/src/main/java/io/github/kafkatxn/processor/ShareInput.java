@@ -133,7 +133,8 @@ final class ShareInput implements Input {
     @Override
     public void poll() throws InterruptedException {
         // If a transaction contains all records, the thread that commits it may still send requests.
-        if (!acquired.isEmpty() || !requests.isEmpty()) {
+        // Without renewals, a paused lane would acquire and release the same records until they are dead letters.
+        if (!acquired.isEmpty() || !requests.isEmpty() || (!canRenew && lane.transforms.isPaused())) {
             serve(POLL);
             return;
         }

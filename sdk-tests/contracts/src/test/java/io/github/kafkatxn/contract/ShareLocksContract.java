@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.SharePartitionOffsetInfo;
@@ -62,6 +63,30 @@ abstract class ShareLocksContract extends ShareContract {
 
         assertCopiedInAnyOrder(topics);
         assertThat(attempts).hasValue(2 * topics.fed().size());
+    }
+
+    /** Without renewals, the lane must release its records once. */
+    @Test
+    void aPauseDoesNotUseUpTheDeliveriesOfARecord() throws InterruptedException {
+        Topics topics = shareTopicsWithShortLocks();
+        feed(topics, 0, 1);
+        CountDownLatch failed = new CountDownLatch(1);
+        AtomicBoolean outage = new AtomicBoolean(true);
+        Processor processor = start(settings(topics).on(topics.input(), (record, outputs) -> {
+            if (outage.get()) {
+                failed.countDown();
+                throw new ConnectException("Connection refused");
+            }
+            topics.copy().transform(record, outputs);
+        }));
+        await(failed);
+
+        processor.pause();
+        takeTime(SHORT_LOCK.multipliedBy(4));
+        outage.set(false);
+        processor.resume();
+
+        assertCopiedInAnyOrder(topics);
     }
 
     @Test

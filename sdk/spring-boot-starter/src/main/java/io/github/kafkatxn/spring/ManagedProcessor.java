@@ -73,41 +73,28 @@ public final class ManagedProcessor {
     }
 
     /**
-     * Starts no more transforms until {@link #resume} or the next start. A member of a consumer group keeps its
-     * partitions. A member of a share group leaves the group, so that it holds no records; this takes at most
-     * {@code shutdown-timeout}.
+     * Starts no more transforms until {@link #resume} or the next start; see {@link Processor#pause()}.
      *
      * @throws IllegalStateException if the processor is stopped or has failed
      */
     public synchronized void pause() {
-        requireStarted();
+        requireStarted().pause();
         LOG.info("{}: pausing the processor", name);
         tracker.setPaused(true);
         shouldRun = false;
-        if (processor instanceof ExactlyOnceProcessor member) {
-            member.pause();
-        } else {
-            stop();
-        }
     }
 
     /**
-     * Ends a pause. Does nothing if the processor runs. For a share group, this is a {@link #restart}.
+     * Ends a pause. Does nothing if the processor runs.
      *
      * @throws IllegalStateException if the processor is stopped or has failed
      */
     public synchronized void resume() {
-        requireStarted();
-        if (state() != State.PAUSED) {
-            return;
-        }
-        LOG.info("{}: resuming the processor", name);
-        if (processor instanceof ExactlyOnceProcessor member) {
-            member.resume();
+        requireStarted().resume();
+        if (state() == State.PAUSED) {
+            LOG.info("{}: resuming the processor", name);
             shouldRun = true;
             tracker.setPaused(false);
-        } else {
-            restart();
         }
     }
 
@@ -189,10 +176,12 @@ public final class ManagedProcessor {
         }
     }
 
-    private void requireStarted() {
+    private Processor requireStarted() {
         State state = state();
-        if (state == State.STOPPED || state == State.FAILED) {
+        Processor current = processor;
+        if (current == null || state == State.STOPPED || state == State.FAILED) {
             throw new IllegalStateException("the processor " + name + " is " + state + "; restart it first");
         }
+        return current;
     }
 }

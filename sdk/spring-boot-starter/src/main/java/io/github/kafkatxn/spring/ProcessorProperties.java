@@ -86,7 +86,14 @@ public record ProcessorProperties(
             }
             builder.parallelism(parallelism, order);
         }
-        outageExceptions.forEach(type -> builder.outage(type::isInstance));
+        // Spring Boot binds any class, whatever the type argument is.
+        for (Class<?> type : outageExceptions) {
+            if (!Throwable.class.isAssignableFrom(type)) {
+                throw new IllegalArgumentException(
+                        "outage-exceptions=" + type.getName() + " must be an exception class");
+            }
+            builder.outage(type::isInstance);
+        }
         if (atLeastOnce) {
             builder.atLeastOnce();
         }

@@ -61,6 +61,7 @@ class ConfigurationTest {
             lanes=0                                  | kafka-txn.processors.payments: lanes=0 must be from 1 to 1000
             parallelism=0                            | parallelism=0
             order=none                               | needs the property parallelism
+            outage-exceptions=java.lang.String       | must be an exception class
             max-attempts=0                           | maxAttempts=0
             max-deliveries=1                         | maxDeliveries=1
             commit-interval=1h                       | commitInterval=PT1H
