@@ -30,6 +30,7 @@ final class ReadmeCode {
                 .build()) {
             StopReason reason = processor.run(); // until SIGTERM
             if (!reason.isRequested()) {
+                System.err.println(reason);
                 System.exit(1);
             }
         }

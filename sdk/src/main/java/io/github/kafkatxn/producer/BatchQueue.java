@@ -194,7 +194,7 @@ final class BatchQueue {
             LOG.warn(
                     "{}: a producer of the pool cannot be initialised; trying again until it succeeds: {}",
                     transactionalId,
-                    error.message());
+                    error.action() == Action.STOP ? error.message() : error.description());
         }
         connectFailure = error;
         all().forEach(batch -> batch.failed(error));
