@@ -160,12 +160,14 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     }
 
     /**
-     * Starts no more transforms until {@link #resume()}, and returns immediately. Running transforms end, and the
-     * processor commits their outputs. Other instances continue.
+     * Starts no more transforms until {@link #resume()}, and returns immediately. Running transforms finish. This call
+     * does not pause other instances.
      *
-     * <p>In a consumer group, the processor keeps its partitions and still reports its lag. In a share group, each lane
-     * still acquires the records of one poll, and keeps them. The other members then wait for these records after
-     * {@code share.partition.max.record.locks} further ones.
+     * <p>In a consumer group, the processor commits each partition up to its first unfinished record. Later outputs
+     * wait for {@code resume()}. The processor keeps its partitions and still reports its lag.
+     *
+     * <p>In a share group, each lane still acquires the records of one poll, and keeps them. The broker delivers at
+     * most {@code share.partition.max.record.locks} later records of their partitions. Then the other members wait too.
      */
     public final void pause() {
         lanes.forEach(lane -> lane.transforms.setPaused(true));

@@ -253,8 +253,9 @@ public final class ProcessorBuilder<P extends Processor> {
     }
 
     /**
-     * Maximum number of calls of the transform for a record that fails, default 3. The wait between two attempts grows
-     * from 10 ms to 1 s. Failures of the Kafka cluster and outages of other systems do not count.
+     * Maximum number of calls of the transform for a record that fails, default 3. Three attempts wait at most 310 ms
+     * in total. With more attempts, the wait between two of them grows to 1 s. Failures of the Kafka cluster and
+     * outages of other systems do not count.
      *
      * @param attempts at least 1
      * @return this

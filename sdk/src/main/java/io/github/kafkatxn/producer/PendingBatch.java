@@ -273,17 +273,22 @@ final class PendingBatch {
 
     /** A failed initialisation has its own diagnosis. */
     private static boolean namesCause(@Nullable TxnError error) {
-        return error != null
-                && (error.operation() == Operation.INIT
-                        || Causes.find(error.cause(), UnknownTopicOrPartitionException.class::isInstance) != null);
+        return error != null && (error.operation() == Operation.INIT || isMissingTopic(error));
+    }
+
+    private static boolean isMissingTopic(@Nullable TxnError error) {
+        return error != null && Causes.find(error.cause(), UnknownTopicOrPartitionException.class::isInstance) != null;
     }
 
     private String nextStep(Throwable why) {
         if (why instanceof IllegalStateException) {
             return "send the batch with another pool.";
         }
-        return why instanceof InterruptedException
-                ? "end this thread, or clear the interrupt flag before you repeat the call."
+        if (why instanceof InterruptedException) {
+            return "end this thread, or clear the interrupt flag before you repeat the call.";
+        }
+        return isMissingTopic(lastFailure)
+                ? "create the topic, or correct its name; then make the same call again."
                 : "make the same call again; if this happens often, read the log of the pool, or increase the timeout"
                         + " of run().";
     }

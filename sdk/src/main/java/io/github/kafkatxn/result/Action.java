@@ -45,8 +45,8 @@ public enum Action {
 
     /**
      * A person must change a setting, a permission, a record or the code. The message names it. If a transaction is
-     * open, abort it or close the producer. Do not repeat the work before the change. With {@link BatchResult.InDoubt},
-     * nothing needs a change: check whether the records exist before you send them again.
+     * open, abort it or close the producer. Do not repeat the work before the change. A pool also returns this action
+     * if nothing needs a change; see {@link BatchResult.NotCommitted} and {@link BatchResult.InDoubt}.
      */
     STOP
 }

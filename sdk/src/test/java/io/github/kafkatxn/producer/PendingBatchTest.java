@@ -3,10 +3,15 @@ package io.github.kafkatxn.producer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,6 +35,24 @@ class PendingBatchTest {
                     .asString()
                     .contains(known ? "topics [out]. " : "waited for their metadata");
         }
+    }
+
+    @Test
+    void aMissingTopicReplacesTheListOfPossibleCauses() {
+        var timeout = new TimeoutException("Topic out not present in metadata", new UnknownTopicOrPartitionException());
+        PendingBatch batch =
+                new PendingBatch(List.of(new ProducerRecord<>("out", new byte[0])), Deadline.in(Duration.ZERO), null);
+        batch.startSending(ProducerSettings.builder()
+                .bootstrapServers("localhost:1")
+                .transactionalId("pool")
+                .build());
+
+        batch.failed(ErrorClassifier.classify(Operation.SEND, timeout, Condition.USABLE));
+
+        assertThat(batch.await(() -> ""))
+                .asString()
+                .contains("Next: create the topic")
+                .doesNotContain("quota");
     }
 
     /** Each part costs a request, so an ordinary batch must have only one. A record is written as topic:bytes. */

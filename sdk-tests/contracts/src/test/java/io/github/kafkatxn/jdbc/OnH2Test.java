@@ -270,7 +270,7 @@ class OnH2Test extends DatabaseContract {
             connection.commit();
 
             Shop.await(() -> outbox.failure().toString().contains("Partition 99"));
-            assertThat(outbox.failure().toString()).contains("create it, or delete the row");
+            assertThat(outbox.failure().toString()).contains("the partition does not exist, create it");
         }
     }
 

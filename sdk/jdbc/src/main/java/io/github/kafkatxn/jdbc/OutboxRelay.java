@@ -15,6 +15,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
@@ -236,20 +237,28 @@ final class OutboxRelay {
                                     .map(ProducerRecord::topic)
                                     .distinct()
                                     .toList() + ": " + error.description()
-                            + (records.size() == 1 ? adviceForRow(error) : ""),
+                            + (records.size() == 1
+                                    ? adviceForRow(
+                                            error,
+                                            records.values().iterator().next().topic())
+                                    : ""),
                     error.cause());
         }
         return position.get().offset();
     }
 
-    private static String adviceForRow(TxnError error) {
-        if (error.recordLevel()) {
-            return " All later rows wait. Make the topic accept the record, or delete the row.";
+    private static String adviceForRow(TxnError error, String topic) {
+        // KafkaProducer reports a missing topic or partition only as a timeout, which may be about the position topic.
+        String message = String.valueOf(error.cause().getMessage());
+        boolean missing = message.matches("(?s).*[Tt]opic " + Pattern.quote(topic) + " .*not present in metadata.*");
+        if (!missing && !error.recordLevel()) {
+            return "";
         }
-        // KafkaProducer reports a missing topic or partition only as a timeout.
-        return String.valueOf(error.cause().getMessage()).contains("not present in metadata")
-                ? " All later rows wait. If the topic or the partition does not exist, create it, or delete the row."
-                : "";
+        return " All later rows wait. "
+                + (missing
+                        ? "If the topic or the partition does not exist, create it."
+                        : "Make the topic accept the record.")
+                + " Delete the row only if its record must never be sent.";
     }
 
     private void failed(Throwable cause) {
