@@ -137,7 +137,8 @@ public final class ReferenceCluster implements AutoCloseable {
 
     /**
      * Pauses a node, like a long garbage collection. The node reads no requests, sends no responses and runs no timers,
-     * but its connections stay open and it remains the leader of its partitions.
+     * but its connections stay open and it remains the leader of its partitions. Methods that read from the nodes, such
+     * as {@link #records}, wait for a paused node, and fail after 10 seconds.
      *
      * @param id the id of the node
      */
@@ -150,7 +151,8 @@ public final class ReferenceCluster implements AutoCloseable {
      *
      * @param id the id of the node
      */
-    public synchronized void resumeNode(int id) {
+    public void resumeNode(int id) {
+        // Not synchronized, because another thread may hold the lock while it waits for this node.
         nodes.require(id).resume();
     }
 

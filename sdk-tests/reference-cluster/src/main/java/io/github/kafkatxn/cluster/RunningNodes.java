@@ -5,14 +5,18 @@ import io.github.kafkatxn.cluster.internal.net.Node;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
-/** The running nodes of a cluster, and the ports of all nodes that were ever started. Not thread-safe. */
+/**
+ * The running nodes of a cluster, and the ports of all nodes that were ever started. Only {@link #require} is
+ * thread-safe.
+ */
 final class RunningNodes {
-    private final Map<Integer, Node> running = new TreeMap<>();
+    private final Map<Integer, Node> running = new ConcurrentSkipListMap<>();
     private final Map<Integer, Integer> ports = new TreeMap<>();
     private final int count;
     private final String host;

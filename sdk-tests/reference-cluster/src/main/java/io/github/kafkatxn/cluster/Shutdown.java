@@ -8,6 +8,8 @@ final class Shutdown {
 
     /** Throws the first exception after the last step. The other exceptions are suppressed in it. */
     static void runAll(List<Runnable> steps) {
+        // The steps wait for other threads. An interrupt of the test must not leave these threads running.
+        boolean interrupted = Thread.interrupted();
         RuntimeException failure = null;
         for (Runnable step : steps) {
             try {
@@ -19,6 +21,9 @@ final class Shutdown {
                     failure.addSuppressed(e);
                 }
             }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
         }
         if (failure != null) {
             throw failure;

@@ -2,6 +2,7 @@ package io.github.kafkatxn.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -11,8 +12,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -44,6 +47,35 @@ class LifecycleTest {
         assertThat(startedThreads()).isEmpty();
         assertThat(ports).hasSize(NODES).noneMatch(LifecycleTest::isOpen);
         assertThatThrownBy(() -> cluster.startNode(0)).isInstanceOf(IllegalStateException.class);
+    }
+
+    @Test
+    void anInterruptedThreadCanCloseTheCluster() {
+        ReferenceCluster cluster = start();
+        Thread.currentThread().interrupt();
+
+        cluster.close();
+
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(startedThreads()).isEmpty();
+    }
+
+    @Test
+    void aNodeCanBeResumedWhileAnotherThreadWaitsForIt() throws Exception {
+        try (ReferenceCluster cluster = start()) {
+            cluster.createTopics("orders:1");
+            int leader = cluster.leader(new TopicPartition("orders", 0));
+            cluster.pauseNode(leader);
+            FutureTask<List<TopicRecord>> read = new FutureTask<>(() -> cluster.records("orders"));
+            Thread reader = new Thread(read);
+            reader.start();
+            await().until(() -> Stream.of(reader.getStackTrace())
+                    .anyMatch(frame -> frame.getMethodName().equals("inspect")));
+
+            cluster.resumeNode(leader);
+
+            assertThat(read.get()).isEmpty();
+        }
     }
 
     @Test
