@@ -16,8 +16,13 @@ import org.jspecify.annotations.Nullable;
  * transform has returned.
  */
 final class CollectedOutputs implements Outputs {
+    /** A batch with larger outputs fails, so the lane transforms its records one by one, and commits between them. */
+    private static final long MAX_BATCH_BYTES =
+            Math.min(1L << 30, Runtime.getRuntime().maxMemory() / 4);
+
     private final TransformWorker worker;
     private final BufferedRecord input;
+    private final boolean ofBatch;
     private final Thread thread = Thread.currentThread();
     private List<ProducerRecord<byte[], byte[]>> records = List.of();
     private int bytes;
@@ -26,7 +31,8 @@ final class CollectedOutputs implements Outputs {
     /** Why this attempt has failed, even if the transform catches the exception. */
     private @Nullable Throwable failure;
 
-    CollectedOutputs(TransformWorker worker, BufferedRecord input) {
+    CollectedOutputs(TransformWorker worker, BufferedRecord input, boolean ofBatch) {
+        this.ofBatch = ofBatch;
         this.worker = worker;
         this.input = input;
     }
@@ -78,6 +84,10 @@ final class CollectedOutputs implements Outputs {
                 throw new RecordTooLargeException("an output for the topic " + name + " has " + size
                         + " bytes, which is more than max.request.size=" + limit
                         + ". Write a smaller output, or increase max.request.size of the producers");
+            }
+            if (ofBatch && (long) bytes + size > MAX_BATCH_BYTES) {
+                throw new IllegalStateException("the outputs of the batch need more than " + (MAX_BATCH_BYTES >> 20)
+                        + " MiB. Use on(...) instead of onBatch(...), or increase the heap");
             }
             bytes += size;
             records = records.isEmpty() ? List.of(record) : with(records, record);

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
+import io.github.kafkatxn.internal.client.RecordSize;
 import io.github.kafkatxn.internal.serde.TopicSerdes.SerdeException;
 import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
 import io.github.kafkatxn.processor.OutputTopics.NoAnswerException;
@@ -38,6 +39,9 @@ final class FailedRecordTracker {
 
     /** Above the default of maxAttempts, so that a record that becomes a dead letter causes only one warning. */
     private static final int ATTEMPTS_BEFORE_WARNING = 5;
+
+    /** A dead letter keeps its exception in memory until the commit. */
+    private static final int EXCEPTION_BYTES = 4_000;
 
     private final Lane lane;
     private final Settings settings;
@@ -286,7 +290,9 @@ final class FailedRecordTracker {
                 settings.deadLetterTopic,
                 thrown);
         record.deadLetter = thrown;
-        record.outputs = List.of(DeadLetter.of(settings, record, thrown));
+        ProducerRecord<byte[], byte[]> deadLetter = DeadLetter.of(settings, record, thrown);
+        record.outputs = List.of(deadLetter);
+        record.countOutputs(RecordSize.of(deadLetter) + EXCEPTION_BYTES);
         return true;
     }
 

@@ -160,7 +160,7 @@ final class TransformWorker {
     /** Deserializes the input and calls the application. Only during this call may the lane interrupt the worker. */
     <K, V> Attempt attempt(
             TopicTransform<K, V> route, BufferedRecord last, @Nullable List<BufferedRecord> batch, long now) {
-        CollectedOutputs outputs = new CollectedOutputs(this, last);
+        CollectedOutputs outputs = new CollectedOutputs(this, last, batch != null);
         Exception thrown = null;
         boolean unreadable = true;
         last.startedAt = now;

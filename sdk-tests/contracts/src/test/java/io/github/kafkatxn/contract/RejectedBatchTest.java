@@ -20,7 +20,7 @@ import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A broker rejects an output of a batch whose outputs fill the memory of the lane. */
+/** The outputs of a batch fill the memory of the lane, and a broker or the lane rejects them. */
 @WithKafka
 @Timeout(180)
 class RejectedBatchTest {
@@ -52,6 +52,28 @@ class RejectedBatchTest {
                     for (int i = 0; i < 68; i++) {
                         outputs.send(OUT, null, "x".repeat(1_000_000));
                     }
+                })
+                .build()) {
+            processor.start();
+            kafka.awaitLagZero("g");
+        }
+
+        assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("a", "b");
+    }
+
+    @Test
+    void aBatchWithEndlessOutputsContinuesOneByOne(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1");
+        kafka.produce("in", null, "a");
+        kafka.produce("in", null, "b");
+        String large = "x".repeat(100_000);
+
+        try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
+                .onBatch(IN, (records, outputs) -> {
+                    while (records.size() > 1) {
+                        outputs.send(OUT, null, large);
+                    }
+                    outputs.send(OUT, null, records.get(0).value());
                 })
                 .build()) {
             processor.start();
