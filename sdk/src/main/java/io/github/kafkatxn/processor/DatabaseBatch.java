@@ -117,7 +117,7 @@ final class DatabaseBatch<K, V> {
             applied.add(new StoredOutputs(
                     record.input.offset(), false, attempt.outputs().records()));
             bytes += attempt.outputs().bytes();
-            boolean mustWait = record.queue.leaving || lane.transforms.isPaused();
+            boolean mustWait = record.queue.leaving || lane.isPaused();
             if (record.alone || mustWait || bytes > MAX_OUTPUT_BYTES || transaction.isFull()) {
                 break;
             }

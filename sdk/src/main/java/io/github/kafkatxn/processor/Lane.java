@@ -75,6 +75,7 @@ final class Lane {
     /** Counts the threads that still run: the polling thread, the workers and the commit loops. */
     private final CountDownLatch running;
 
+    private volatile boolean paused;
     private volatile @Nullable Input input;
 
     Lane(Processor processor, int number) {
@@ -341,6 +342,16 @@ final class Lane {
             commits.close();
         }
         processor.stop(reason);
+    }
+
+    /** In a share group, the transforms continue until the acquired records are processed. */
+    void setPaused(boolean paused) {
+        this.paused = paused;
+        transforms.setPaused(paused && !settings.shareGroup);
+    }
+
+    boolean isPaused() {
+        return paused;
     }
 
     boolean isStopping() {

@@ -160,22 +160,22 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     }
 
     /**
-     * Starts no more transforms until {@link #resume()}, and returns immediately. Running transforms finish. This call
-     * does not pause other instances.
+     * Pauses this instance until {@link #resume()}, and returns immediately. Other instances continue.
      *
-     * <p>In a consumer group, the processor commits each partition up to its first unfinished record. Later outputs
-     * wait for {@code resume()}. The processor keeps its partitions and still reports its lag.
+     * <p>In a consumer group, the processor starts no more transforms. Running transforms finish. The processor commits
+     * each partition up to its first unfinished record; later outputs wait for {@code resume()}. It keeps its
+     * partitions and still reports its lag.
      *
-     * <p>In a share group, each lane still acquires the records of one poll, and keeps them. The broker delivers at
-     * most {@code share.partition.max.record.locks} later records of their partitions. Then the other members wait too.
+     * <p>In a share group, each lane <em>first processes the records that it has acquired</em>, at most those of one
+     * poll. Releasing them would increase their delivery count. The lane then leaves the group.
      */
     public final void pause() {
-        lanes.forEach(lane -> lane.transforms.setPaused(true));
+        lanes.forEach(lane -> lane.setPaused(true));
     }
 
     /** Ends a {@link #pause()}, and returns immediately. Does nothing if the processor is not paused. */
     public final void resume() {
-        lanes.forEach(lane -> lane.transforms.setPaused(false));
+        lanes.forEach(lane -> lane.setPaused(false));
     }
 
     /**

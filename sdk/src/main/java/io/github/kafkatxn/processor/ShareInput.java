@@ -99,6 +99,9 @@ final class ShareInput implements Input {
     private volatile boolean closed;
     private boolean failing;
 
+    /** The consumer is closed because of a pause. */
+    private boolean hasLeft;
+
     /** The consumer acquires at most {@code max.poll.records} records, from one broker at a time. */
     private boolean limited;
 
@@ -133,17 +136,21 @@ final class ShareInput implements Input {
     @Override
     public void poll() throws InterruptedException {
         // If a transaction contains all records, the thread that commits it may still send requests.
-        // Without renewals, a paused lane would acquire and release the same records until they are dead letters.
-        if (!acquired.isEmpty() || !requests.isEmpty() || (!canRenew && lane.transforms.isPaused())) {
+        if (!acquired.isEmpty() || !requests.isEmpty()) {
             serve(POLL);
             return;
         }
         try {
-            if (!limited && lane.check.canLimitAcquiredRecords()) {
-                // This is known only now, because the lane checks the cluster after it has created its clients.
-                limited = true;
-                consumer.close(SHORT_TIMEOUT);
-                consumer = open();
+            if (lane.isPaused()) {
+                leaveGroupAfterLastCommit();
+                serve(POLL);
+                return;
+            }
+            // The mode is known only now, because the lane checks the cluster after it has created its clients.
+            boolean canLimit = lane.check.canLimitAcquiredRecords();
+            if (hasLeft || limited != canLimit) {
+                limited = canLimit;
+                replaceConsumer();
             }
             long start = System.nanoTime();
             boolean idle = commits.size() == 0;
@@ -166,6 +173,14 @@ final class ShareInput implements Input {
             throw new InterruptedException();
         } catch (KafkaException e) {
             pollFailed(e);
+        }
+    }
+
+    /** The group would keep partitions for a member that does not poll. */
+    private void leaveGroupAfterLastCommit() {
+        if (!hasLeft && commits.size() == 0) {
+            hasLeft = true;
+            consumer.close(CALL_TIMEOUT);
         }
     }
 
@@ -415,6 +430,9 @@ final class ShareInput implements Input {
         if (!lost.isEmpty()) {
             possibleDuplicates(lost, error(lockEnded()));
         }
+        if (hasLeft) {
+            return;
+        }
         try {
             locked.forEach(record -> consumer.acknowledge(record.input, typeOf(record)));
             TxnError error = sendAcknowledgements().orElse(null);
@@ -522,9 +540,14 @@ final class ShareInput implements Input {
         lane.backoff.waitBeforeNewClient(error);
         if (!(e instanceof RetriableException) && !lane.isStopping()) {
             drop(List.copyOf(acquired.values()));
-            consumer.close(SHORT_TIMEOUT);
-            consumer = open();
+            replaceConsumer();
         }
+    }
+
+    private void replaceConsumer() throws InterruptedException {
+        consumer.close(SHORT_TIMEOUT);
+        consumer = open();
+        hasLeft = false;
     }
 
     private static AcknowledgeType typeOf(BufferedRecord record) {

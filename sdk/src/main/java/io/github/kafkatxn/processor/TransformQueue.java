@@ -319,10 +319,6 @@ final class TransformQueue {
         }
     }
 
-    boolean isPaused() {
-        return paused;
-    }
-
     /** Ends the waits of all workers. */
     void close() {
         lock.lock();

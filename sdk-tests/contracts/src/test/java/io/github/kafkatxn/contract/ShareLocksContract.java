@@ -65,10 +65,10 @@ abstract class ShareLocksContract extends ShareContract {
         assertThat(attempts).hasValue(2 * topics.fed().size());
     }
 
-    /** Without renewals, the lane must release its records once. */
+    /** A release would increase the delivery count, so a few pauses would cause dead letters. */
     @Test
-    void aPauseDoesNotUseUpTheDeliveriesOfARecord() throws InterruptedException {
-        Topics topics = shareTopicsWithShortLocks();
+    void aPausedProcessorFinishesItsRecordsAndLeavesTheGroup() {
+        Topics topics = shareTopics(1);
         feed(topics, 0, 1);
         CountDownLatch failed = new CountDownLatch(1);
         AtomicBoolean outage = new AtomicBoolean(true);
@@ -82,10 +82,20 @@ abstract class ShareLocksContract extends ShareContract {
         await(failed);
 
         processor.pause();
-        takeTime(SHORT_LOCK.multipliedBy(4));
         outage.set(false);
-        processor.resume();
 
+        assertCopiedInAnyOrder(topics);
+        eventually("an empty group")
+                .until(() -> get(probe().admin()
+                                .describeShareGroups(List.of(topics.group()))
+                                .all())
+                        .get(topics.group())
+                        .members()
+                        .isEmpty());
+        feed(topics, 0, 1);
+        processor.resume();
+        eventually("the output after the pause")
+                .until(() -> probe().committedValues(topics.out()).size() > 1);
         assertCopiedInAnyOrder(topics);
     }
 

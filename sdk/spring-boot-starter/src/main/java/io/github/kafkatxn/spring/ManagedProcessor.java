@@ -73,7 +73,7 @@ public final class ManagedProcessor {
     }
 
     /**
-     * Starts no more transforms until {@link #resume} or the next start; see {@link Processor#pause()}.
+     * Pauses the processor until {@link #resume} or the next start; see {@link Processor#pause()}.
      *
      * @throws IllegalStateException if the processor is stopped or has failed
      */

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.spring;
 
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +40,7 @@ final class ProcessorsEndpoint {
     public ProcessorStatus control(@Selector String name, String action) {
         try {
             ManagedProcessor processor = processors.get(name);
-            switch (action) {
+            switch (action.toLowerCase(Locale.ROOT)) {
                 case "pause" -> processor.pause();
                 case "resume" -> processor.resume();
                 case "restart" -> processor.restart();
