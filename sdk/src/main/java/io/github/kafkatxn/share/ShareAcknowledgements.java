@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.common.TopicIdPartition;
@@ -54,8 +55,10 @@ public final class ShareAcknowledgements {
         Map<TopicIdPartition, List<AcknowledgementBatch>> all = new HashMap<>();
         taken.forEach((partition, of) -> all.put(partition, batches(of.types())));
         this.batches = Map.copyOf(all);
-        this.records =
-                taken.values().stream().mapToInt(of -> of.records().size()).sum();
+        this.records = (int) taken.values().stream()
+                .flatMap(of -> of.types().values().stream())
+                .filter(Objects::nonNull)
+                .count();
     }
 
     /** {@return the acknowledged offsets of each partition, in ascending order} */

@@ -28,6 +28,8 @@ class OldestClientLinkageTest {
             "ShareConsumer.acknowledge",
             "ShareConsumer.acquisitionLockTimeoutMs",
             "ShareInFlightBatch.<init>",
+            "ShareInFlightBatch.setException",
+            "org.apache.kafka.clients.consumer.internals.ShareInFlightBatchException",
             // Topic ids need 4.4.
             "TxnOffsetCommitRequestTopic.setTopicId",
             "TxnOffsetCommitResponseTopic.topicId");

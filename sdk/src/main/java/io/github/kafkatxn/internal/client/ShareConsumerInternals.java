@@ -4,10 +4,12 @@ import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
@@ -17,10 +19,12 @@ import org.apache.kafka.clients.consumer.ShareConsumer;
 import org.apache.kafka.clients.consumer.internals.NodeAcknowledgements;
 import org.apache.kafka.clients.consumer.internals.ShareFetch;
 import org.apache.kafka.clients.consumer.internals.ShareInFlightBatch;
+import org.apache.kafka.clients.consumer.internals.ShareInFlightBatchException;
 import org.apache.kafka.clients.consumer.internals.ShareMembershipManager;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.jspecify.annotations.Nullable;
 
@@ -147,11 +151,21 @@ public final class ShareConsumerInternals<K, V> {
         taken.forEach((partition, of) -> {
             ShareInFlightBatch<K, V> batch = new ShareInFlightBatch<>(of.node(), partition, Optional.empty());
             of.records().forEach(batch::addRecord);
+            Set<Long> unreadable = new HashSet<>();
             of.types().forEach((offset, type) -> {
                 if (type == null) {
                     batch.addGap(offset);
+                } else {
+                    unreadable.add(offset);
                 }
             });
+            offsets(of.records()).forEach(unreadable::remove);
+            if (!unreadable.isEmpty()) {
+                // As after a failed poll: the client releases these records unless the application acknowledges them.
+                unreadable.forEach(offset -> batch.addAcknowledgement(offset, AcknowledgeType.RELEASE));
+                batch.setException(new ShareInFlightBatchException(
+                        new SerializationException("the records could not be read"), unreadable));
+            }
             fetch.add(partition, batch);
         });
     }
