@@ -44,7 +44,7 @@ final class ProducerProperties {
         long delivery = number(parse(all), ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG);
         all.putIfAbsent(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, (int) Math.max(1, Math.min(15_000, delivery / 2)));
         long request = number(parse(all), ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG);
-        all.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, (int) Math.max(0, Math.min(100, delivery - request)));
+        all.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, (int) Math.max(0, Math.min(5, delivery - request)));
         return all;
     }
 

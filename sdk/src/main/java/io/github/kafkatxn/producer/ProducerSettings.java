@@ -23,9 +23,8 @@ import org.jspecify.annotations.Nullable;
  * following properties have other defaults than in Kafka. You can change them with {@link Builder#property}.
  *
  * <ul>
- *   <li>{@code linger.ms=100}, {@code batch.size=65536}: the producer collects records in large batches, at most until
- *       the end of the transaction. It keeps the memory of a batch for each partition that it writes to at the same
- *       time, so even larger batches are expensive with many partitions.
+ *   <li>{@code batch.size=65536}: the producer collects records in large batches. It keeps the memory of a batch for
+ *       each partition that it writes to at the same time, so even larger batches are expensive with many partitions.
  *   <li>{@code retry.backoff.ms=2}: after a commit, a broker answers {@code CONCURRENT_TRANSACTIONS} until it has
  *       finished the transaction, which usually takes a millisecond or two. The wait doubles with each further retry:
  *       up to {@code retry.backoff.max.ms} for records, and up to 100 ms for requests to a coordinator.
@@ -35,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  *       the broker aborts the transaction.
  *   <li>{@code request.timeout.ms}: half of {@code delivery.timeout.ms}, at most 15 s.
  *   <li>{@code max.block.ms}: 10 s, at most the call timeout. A send waits at most this long for metadata or memory.
- *       Longer calls, such as a commit, are repeated after this time.
+ *       Offsets and share acknowledgements also wait at most this long for their response. An init, a commit or an
+ *       abort is repeated after this time.
  * </ul>
  *
  * <p>In a pool, {@code transaction.timeout.ms} defaults to 10 s; see {@link TransactionPool#start}. If you do not set

@@ -40,7 +40,7 @@ class ProducerSettingsTest {
                 .containsEntry("transactional.id", "id")
                 .containsEntry("enable.idempotence", true)
                 .containsEntry("acks", "all")
-                .containsEntry("linger.ms", 100)
+                .containsEntry("linger.ms", 5)
                 .containsEntry("batch.size", 65_536)
                 .containsEntry("retry.backoff.ms", 2)
                 .containsEntry("transaction.timeout.ms", 40_000)
@@ -157,7 +157,7 @@ class ProducerSettingsTest {
         ProducerSettings settings = builder.build();
         builder.property("linger.ms", 7).listener(new TransactionListener() {});
 
-        assertThat(settings.properties()).containsEntry("linger.ms", 100);
+        assertThat(settings.properties()).containsEntry("linger.ms", 5);
         assertThat(settings.listeners()).isEmpty();
         assertThatThrownBy(() -> settings.properties().clear()).isInstanceOf(UnsupportedOperationException.class);
     }
