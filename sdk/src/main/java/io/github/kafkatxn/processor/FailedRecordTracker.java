@@ -298,7 +298,8 @@ final class FailedRecordTracker {
 
     private synchronized void waitForEndOfOutage(BufferedRecord record, Throwable cause, Throwable thrown) {
         if (loggedOutages.add(cause.getClass())) {
-            LOG.warn("{}: outage, {} cannot be processed now; trying again until it succeeds", lane, record, thrown);
+            String until = cause instanceof MissingTopicException ? "for at most one minute" : "until it succeeds";
+            LOG.warn("{}: outage, {} cannot be processed now; trying again {}", lane, record, until, thrown);
         }
         if (record.outageAttempts++ == 0 && stoppedByOutage++ == 0) {
             outageSince = System.nanoTime();

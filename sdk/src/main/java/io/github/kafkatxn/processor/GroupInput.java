@@ -539,8 +539,8 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
             if (ours.isEmpty()) {
                 LOG.warn(
                         "{}: cannot tell whether the transaction in doubt was committed: other members have "
-                                + "taken over {}. They continue at the committed offsets, so no record is lost or "
-                                + "processed twice",
+                                + "taken over {}. They continue at the committed offsets, so no output is lost or "
+                                + "written twice",
                         lane,
                         batch.offsets.keySet());
                 return Optional.of(false);

@@ -167,7 +167,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
      * partitions and still reports its lag.
      *
      * <p>In a share group, each lane <em>first processes the records that it has acquired</em>, at most those of one
-     * poll. Releasing them would increase their delivery count. The lane then leaves the group.
+     * poll. Releasing them would increase their delivery count. The lane then leaves the group. During an outage, it
+     * keeps retrying these records, and stays in the group until they are finished.
      */
     public final void pause() {
         lanes.forEach(lane -> lane.setPaused(true));

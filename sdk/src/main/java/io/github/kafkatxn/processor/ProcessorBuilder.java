@@ -287,8 +287,8 @@ public final class ProcessorBuilder<P extends Processor> {
 
     /**
      * The processor stops if a record waits longer than this for the end of an outage, or if a lane cannot commit for
-     * this time because of the Kafka cluster. Default one year: the processor continues after any outage.
-     * {@code resume()} restarts this time for each waiting record.
+     * this time because of the Kafka cluster. Default one year: the processor continues after any outage. In a consumer
+     * group, {@code resume()} restarts this time for each waiting record.
      *
      * @param time at least 1 ms
      * @return this

@@ -46,7 +46,7 @@ public enum Action {
     /**
      * A person must change a setting, a permission, a record or the code. The message names it. If a transaction is
      * open, abort it or close the producer. Do not repeat the work before the change. A pool also returns this action
-     * if nothing needs a change; see {@link BatchResult.NotCommitted} and {@link BatchResult.InDoubt}.
+     * after an interrupt, while it closes, and for a batch {@linkplain BatchResult.InDoubt in doubt}.
      */
     STOP
 }

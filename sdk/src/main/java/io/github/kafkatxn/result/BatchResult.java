@@ -22,8 +22,8 @@ public sealed interface BatchResult {
      * No consumer with {@code isolation.level=read_committed} will ever see a record of the batch.
      *
      * @param error the reason. With the action {@code RETRY_CALL} the same call can succeed later. With {@code STOP} it
-     *     fails again until the record, setting or permission that the message names is changed. An interrupt or a
-     *     closed pool also causes {@code STOP}; you can then send the same batch again
+     *     fails again until the record, setting or permission that the message names is changed. An interrupt, or
+     *     closing the pool during the call, also causes {@code STOP}; you can then send the same batch again
      */
     record NotCommitted(TxnError error) implements BatchResult {}
 

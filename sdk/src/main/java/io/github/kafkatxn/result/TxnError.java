@@ -17,7 +17,7 @@ import org.apache.kafka.common.TopicPartition;
  *     producer with the same transactional id and read the committed offsets. With transaction version 1, a commit
  *     after the transaction timeout is also in doubt. With version 2, the coordinator reports that such a transaction
  *     was not committed
- * @param recordLevel whether a serde, the partitioner or a broker has rejected a record. It will probably fail again. A
+ * @param recordLevel whether a serde, the producer or a broker has rejected a record. It will probably fail again. A
  *     wrong setting or a missing schema rejects good records too, so check the cause before you write a dead letter
  * @param message what failed, why, and the next step
  */
@@ -40,7 +40,7 @@ public record TxnError(
      * @param cause not null
      * @param partitions without null keys and values
      * @param inDoubt whether the transaction may have been committed
-     * @param recordLevel whether a serde, the partitioner or a broker has rejected a record
+     * @param recordLevel whether a serde, the producer or a broker has rejected a record
      * @param message not null
      */
     public TxnError {

@@ -145,7 +145,8 @@ public final class Database {
                 + " table prefix, as in public.kafka_txn_. Otherwise create them with Database.createTables()"
                 + " (Spring Boot: kafka-txn.jdbc.create-tables=true)."
                 + " Allow SELECT, INSERT, UPDATE and DELETE on them."
-                + " kafka-txn.jdbc.* applies only if you use the Database bean that the starter creates."
+                + " kafka-txn.jdbc.table-prefix applies to a JdbcTransform only if you pass it the Database bean."
+                + " If you declare that bean yourself, the starter ignores kafka-txn.jdbc.*."
                 + " The database says: "
                 + cause.getMessage();
     }

@@ -17,8 +17,8 @@ final class SpringBootVersionCheck implements ApplicationContextInitializer<Conf
             throw new IllegalStateException(
                     "kafka-txn-spring-boot-starter needs Spring Boot 4, but the application uses "
                             + version
-                            + ". Update Spring Boot, or replace the starter with kafka-txn-sdk, and set the Maven"
-                            + " property kafka.version to 4.1.2 or later");
+                            + ". Update Spring Boot. To keep this version, use kafka-txn-sdk without the starter,"
+                            + " and set the Maven property kafka.version to 4.1.2 or later");
         }
     }
 }
