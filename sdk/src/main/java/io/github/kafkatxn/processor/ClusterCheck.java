@@ -40,6 +40,7 @@ final class ClusterCheck {
     private long firstCheck;
     private volatile @Nullable Guarantee guarantee;
     private volatile boolean canLimitAcquiredRecords;
+    private volatile boolean startsAtLatest;
 
     ClusterCheck(Settings settings, AdminQueries cluster) {
         this.settings = settings;
@@ -89,6 +90,11 @@ final class ClusterCheck {
     /** {@return whether all brokers can limit the number of records that a share consumer acquires} */
     boolean canLimitAcquiredRecords() {
         return canLimitAcquiredRecords;
+    }
+
+    /** {@return whether the share group had {@code share.auto.offset.reset=latest} during the check} */
+    boolean startsAtLatest() {
+        return startsAtLatest;
     }
 
     private Guarantee shareGuarantee() {
@@ -155,11 +161,11 @@ final class ClusterCheck {
                     "read_uncommitted",
                     "reads records of aborted transactions",
                     "read_committed");
-            warnIf(
+            startsAtLatest |= warnIf(
                     entry,
                     "share.auto.offset.reset",
                     "latest",
-                    "skips old records, and can skip records that arrive while no instance runs,",
+                    "skips old records, and can skip records that arrive while all instances are stopped or paused,",
                     "earliest");
         }
     }
@@ -181,8 +187,9 @@ final class ClusterCheck {
         }
     }
 
-    private void warnIf(ConfigEntry entry, String name, String value, String consequence, String remedy) {
-        if (entry.name().equals(name) && value.equals(entry.value())) {
+    private boolean warnIf(ConfigEntry entry, String name, String value, String consequence, String remedy) {
+        boolean matches = entry.name().equals(name) && value.equals(entry.value());
+        if (matches) {
             LOG.warn(
                     "{}: the share group {} because of {}={} (see the guide share-groups.md)."
                             + " Change it with kafka-configs.sh"
@@ -195,5 +202,6 @@ final class ClusterCheck {
                     name,
                     remedy);
         }
+        return matches;
     }
 }

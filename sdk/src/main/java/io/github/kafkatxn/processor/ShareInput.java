@@ -179,6 +179,12 @@ final class ShareInput implements Input {
     /** The group would keep partitions for a member that does not poll. */
     private void leaveGroupAfterLastCommit() {
         if (!hasLeft && commits.size() == 0) {
+            if (lane.check.startsAtLatest()) {
+                LOG.warn(
+                        "{}: leaving the share group for a pause. Without other members, the group can skip records that arrive"
+                                + " meanwhile, because of share.auto.offset.reset=latest. Set it to earliest (see the guide share-groups.md)",
+                        lane);
+            }
             hasLeft = true;
             consumer.close(CALL_TIMEOUT);
         }

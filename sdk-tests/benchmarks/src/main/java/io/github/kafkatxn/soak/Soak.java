@@ -98,6 +98,10 @@ final class Soak {
         try (ApacheKafka kafka = ApacheKafka.builder().brokers(3).heapMiB(768).start()) {
             boolean correct = new Soak(kafka, records, new Random(seed)).run();
             System.exit(correct ? 0 : 1);
+        } catch (Exception e) {
+            // The threads of the readers would keep this JVM and the instances running.
+            e.printStackTrace();
+            System.exit(1);
         }
     }
 
