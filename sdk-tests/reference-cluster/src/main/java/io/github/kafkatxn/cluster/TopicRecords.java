@@ -168,7 +168,8 @@ final class TopicRecords {
                         lag.isEmpty()
                                 ? "group " + group + " has neither members nor committed offsets after " + MAX_WAIT
                                         + ". If you have started a processor, its log says why it has not joined."
-                                        + " Otherwise check the group id, and start its consumers."
+                                        + " Also check the group id, and that its consumers run and use bootstrapServers() of"
+                                        + " this cluster. A @SpringBootTest needs KafkaTestBeans instead of @WithKafka."
                                         + " The cluster has the groups "
                                         + state.groups().stream()
                                                 .map(ClusterState.Group::id)
