@@ -46,7 +46,8 @@ public enum Action {
     /**
      * A person must change a setting, a permission, a record or the code. The message names it. If a transaction is
      * open, abort it or close the producer. Do not repeat the work before the change. A pool also returns this action
-     * after an interrupt, while it closes, and for a batch {@linkplain BatchResult.InDoubt in doubt}.
+     * if the caller is interrupted, if the pool closes during the call, or if the batch is
+     * {@linkplain BatchResult.InDoubt in doubt}.
      */
     STOP
 }

@@ -23,7 +23,8 @@ public sealed interface BatchResult {
      *
      * @param error the reason. With the action {@code RETRY_CALL} the same call can succeed later. With {@code STOP} it
      *     fails again until the record, setting or permission that the message names is changed. An interrupt, or
-     *     closing the pool during the call, also causes {@code STOP}; you can then send the same batch again
+     *     closing the pool during the call, also causes {@code STOP}; you can then send the batch with another pool, or
+     *     after you have cleared the interrupt flag
      */
     record NotCommitted(TxnError error) implements BatchResult {}
 

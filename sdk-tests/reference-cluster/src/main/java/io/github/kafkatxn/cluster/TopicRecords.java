@@ -169,7 +169,8 @@ final class TopicRecords {
                                 ? "group " + group + " has neither members nor committed offsets after " + MAX_WAIT
                                         + ". If you have started a processor, its log says why it has not joined."
                                         + " Also check the group id, and that its consumers run and use bootstrapServers() of"
-                                        + " this cluster. A @SpringBootTest needs KafkaTestBeans instead of @WithKafka."
+                                        + " this cluster. A @SpringBootTest cannot use @WithKafka; see the guide"
+                                        + " spring-boot.md."
                                         + " The cluster has the groups "
                                         + state.groups().stream()
                                                 .map(ClusterState.Group::id)

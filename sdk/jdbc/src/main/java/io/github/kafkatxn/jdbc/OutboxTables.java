@@ -56,10 +56,13 @@ final class OutboxTables {
         }
         String known = rows.get(0).transactionalId().replaceFirst("/.*", "");
         if (!known.equals(name)) {
-            throw new ConfigException("The table " + table() + " belongs to the outbox " + known + ", not to " + name
-                    + ". Use that name. A second outbox needs another table prefix. To rename the outbox, stop all"
-                    + " instances and run: DELETE FROM " + database.tablePrefix + "relay WHERE batch_id IS NULL."
-                    + " If that deletes no row, first start and stop the outbox with its old name");
+            throw new ConfigException("The table " + table() + " belongs to the outbox " + known
+                    + ", but this outbox has the name " + name + ". If you have renamed the outbox, stop all instances"
+                    + " and run: DELETE FROM " + database.tablePrefix
+                    + "relay WHERE batch_id IS NULL. If that deletes no"
+                    + " row, first start and stop the outbox as " + known
+                    + ". If you have not renamed it, use the name "
+                    + known + ", or give this outbox another table prefix");
         }
         return rows.get(0);
     }
