@@ -78,6 +78,9 @@ final class AcknowledgementCheck {
                 if (isStaged(entry, memberId, producer, type)) {
                     continue;
                 }
+                if (waitsForMarker(entry, producer)) {
+                    return Result.invalid(Errors.CONCURRENT_TRANSACTIONS);
+                }
                 if (entry == null || !entry.isAcquiredBy(memberId) || changes.containsKey(offset)) {
                     return Result.invalid(Errors.INVALID_RECORD_STATE);
                 }
@@ -101,6 +104,12 @@ final class AcknowledgementCheck {
      */
     private static Errors errorAfterEnd(InFlightWindow window) {
         return window.size() == 0 ? Errors.INVALID_RECORD_STATE : Errors.INVALID_REQUEST;
+    }
+
+    /** The previous transaction of this producer has ended, but its marker has not arrived yet. */
+    private static boolean waitsForMarker(@Nullable InFlightRecord entry, TxnProducer producer) {
+        StagedAcknowledgement staged = entry == null ? null : entry.staged();
+        return staged != null && staged.producerId() == producer.id() && staged.producerEpoch() < producer.epoch();
     }
 
     private static boolean isStaged(@Nullable InFlightRecord entry, String memberId, TxnProducer producer, byte type) {
