@@ -1,7 +1,6 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.Causes;
-import io.github.kafkatxn.internal.client.RecordSize;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
@@ -9,9 +8,6 @@ import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -29,12 +25,6 @@ import org.jspecify.annotations.Nullable;
  * the producer, or by the caller at its deadline. After the deadline, the producer must not begin to commit the batch.
  */
 final class PendingBatch {
-    /** KafkaProducer can add a record below this size to the record batch of a large record, even after a split. */
-    private static final int TINY_BYTES = 200;
-
-    /** Hardly any topic has a smaller {@code max.message.bytes}. */
-    private static final int LARGE_BYTES = 8_000;
-
     final List<ProducerRecord<byte[], byte[]>> records;
     final Deadline deadline;
 
@@ -79,40 +69,6 @@ final class PendingBatch {
         Duration turn = Duration.ofSeconds(1L << Math.min(turns++, 20));
         Duration twice = usual.multipliedBy(2);
         return turn.compareTo(twice) < 0 ? twice : turn;
-    }
-
-    /**
-     * {@return the records, in parts that the producer must flush separately} KafkaProducer splits a record batch that
-     * is too large for its topic, but cannot separate a tiny record from a large one. It would repeat the split until
-     * the deadline. So no part contains both for one topic, unless an earlier part had a record that was at least as
-     * large.
-     */
-    List<List<ProducerRecord<byte[], byte[]>>> parts() {
-        List<List<ProducerRecord<byte[], byte[]>>> parts = new ArrayList<>();
-        Map<String, Integer> accepted = new HashMap<>();
-        Map<String, Integer> large = new HashMap<>();
-        Set<String> tiny = new HashSet<>();
-        int from = 0;
-        for (int i = 0; i < records.size(); i++) {
-            String topic = records.get(i).topic();
-            int size = RecordSize.of(records.get(i));
-            boolean isTiny = size < TINY_BYTES;
-            boolean isLarge = size > accepted.getOrDefault(topic, LARGE_BYTES);
-            if ((isTiny && large.containsKey(topic)) || (isLarge && tiny.contains(topic))) {
-                parts.add(records.subList(from, i));
-                from = i;
-                accepted.putAll(large);
-                large.clear();
-                tiny.clear();
-            }
-            if (isTiny) {
-                tiny.add(topic);
-            } else if (isLarge) {
-                large.merge(topic, size, Math::max);
-            }
-        }
-        parts.add(records.subList(from, records.size()));
-        return parts;
     }
 
     Set<String> topics() {

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.producer;
 
+import io.github.kafkatxn.internal.client.RecordParts;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
@@ -196,7 +197,7 @@ final class PooledProducer extends Thread {
         Deadline delivery = unknown == null ? batch.deadline : UnknownPartition.waitWithin(batch.deadline);
         Duration turn = batch.nextTurn(lastDuration);
         TxnError failure = null;
-        for (var parts = batch.parts().iterator(); parts.hasNext() && failure == null; ) {
+        for (var parts = RecordParts.of(batch.records).iterator(); parts.hasNext() && failure == null; ) {
             Deadline endOfTurn = delivery.within(turn);
             transaction.sendAll(parts.next(), delivery);
             if (transaction.failure().isEmpty()) {

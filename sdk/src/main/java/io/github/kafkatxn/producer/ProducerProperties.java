@@ -43,9 +43,16 @@ final class ProducerProperties {
                 ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, (int) Math.max(1, Math.min(30_000, transaction * 3 / 4)));
         long delivery = number(parse(all), ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG);
         all.putIfAbsent(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, (int) Math.max(1, Math.min(15_000, delivery / 2)));
-        long request = number(parse(all), ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG);
-        all.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, (int) Math.max(0, Math.min(5, delivery - request)));
+        all.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, linger(all, 5));
         return all;
+    }
+
+    /** {@return the given {@code linger.ms}, or less if the delivery timeout has no room for it} */
+    static int linger(Map<String, Object> properties, int millis) {
+        Map<String, Object> parsed = parse(properties);
+        long room = number(parsed, ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG)
+                - number(parsed, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG);
+        return (int) Math.max(0, Math.min(millis, room));
     }
 
     /** {@return the transaction timeout, after checking the properties against each other} */

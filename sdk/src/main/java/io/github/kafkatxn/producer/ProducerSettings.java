@@ -23,8 +23,10 @@ import org.jspecify.annotations.Nullable;
  * following properties have other defaults than in Kafka. You can change them with {@link Builder#property}.
  *
  * <ul>
- *   <li>{@code batch.size=65536}: the producer collects records in large batches. It keeps the memory of a batch for
- *       each partition that it writes to at the same time, so even larger batches are expensive with many partitions.
+ *   <li>{@code batch.size=65536}: the producer collects records in large batches. If a transaction writes to hundreds
+ *       of partitions, and your code does not wait for single records, {@code linger.ms=100} is faster. A pool uses
+ *       that value. It keeps the memory of a batch for each partition that it writes to at the same time, so even
+ *       larger batches are expensive with many partitions.
  *   <li>{@code retry.backoff.ms=2}: after a commit, a broker answers {@code CONCURRENT_TRANSACTIONS} until it has
  *       finished the transaction, which usually takes a millisecond or two. The wait doubles with each further retry:
  *       up to {@code retry.backoff.max.ms} for records, and up to 100 ms for requests to a coordinator.
@@ -112,6 +114,10 @@ public final class ProducerSettings {
             own.property(ProducerConfig.MAX_BLOCK_MS_CONFIG, Math.min(2_000, callTimeout.toMillis()));
         }
         Timeouts.addShortTransactionTimeout(own.properties);
+        if (!given.containsKey(ProducerConfig.LINGER_MS_CONFIG)) {
+            // A pool flushes each batch, so a long linger.ms delays nothing, and needs fewer requests.
+            own.property(ProducerConfig.LINGER_MS_CONFIG, ProducerProperties.linger(own.build().properties, 100));
+        }
         return own.build();
     }
 

@@ -154,7 +154,9 @@ public final class TransactionalShareConsumer<K, V> implements AutoCloseable {
 
     /**
      * Fetches records. This member then has them for the duration of the acquisition lock. Before that, the consumer
-     * sends all acknowledgements that were not taken for a transaction.
+     * sends all acknowledgements that were not taken for a transaction. If this call throws a
+     * {@code RecordDeserializationException}, the Kafka client can drop these acknowledgements, so send them with
+     * {@link #commitSync} first.
      *
      * @param timeout the longest wait for records
      * @return the records, or none after the timeout. If you have renewed locks, only the records of these locks

@@ -39,7 +39,7 @@ class ShareAcknowledgementsTest {
                                 new AcknowledgementBatch(3, 4, bytes(1)),
                                 new AcknowledgementBatch(6, 8, bytes(3, 0, 2)),
                                 new AcknowledgementBatch(Long.MAX_VALUE, Long.MAX_VALUE, bytes(0)))));
-        assertThat(acknowledgements.records()).isOne();
+        assertThat(acknowledgements.records()).isEqualTo(4);
         assertThat(acknowledgements.isEmpty()).isFalse();
     }
 

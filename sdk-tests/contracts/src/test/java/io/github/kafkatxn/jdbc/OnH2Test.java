@@ -2,6 +2,7 @@ package io.github.kafkatxn.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -30,6 +32,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.metrics.JmxReporter;
 import org.apache.kafka.common.protocol.Errors;
@@ -257,6 +260,27 @@ class OnH2Test extends DatabaseContract {
         assertThat(kafka.records(shop.payments.name()))
                 .extracting(TopicRecord::value)
                 .containsExactly("a");
+    }
+
+    /** In one record batch with tiny records, the producer would report only a timeout. */
+    @Test
+    void theOutboxReportsARowThatIsTooLargeNextToTinyOnes() throws Exception {
+        Topic<String, String> small = shop.topic("small");
+        shop.create(small, 1, Map.of("max.message.bytes", "20000"));
+        Outbox outbox = shop.outbox(shop.database);
+        try (Connection connection = shop.pool.getConnection()) {
+            connection.setAutoCommit(false);
+            for (String value : List.of("a", "b", "c", "d", "x".repeat(30_000), "e", "f")) {
+                outbox.send(connection, small, null, value);
+            }
+            connection.commit();
+        }
+
+        Throwable first = await().atMost(Shop.TIMEOUT)
+                .until(outbox::failure, Optional::isPresent)
+                .orElseThrow();
+
+        assertThat(first).hasCauseInstanceOf(RecordTooLargeException.class);
     }
 
     @Test

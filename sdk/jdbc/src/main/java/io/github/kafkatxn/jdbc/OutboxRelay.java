@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import io.github.kafkatxn.internal.client.RecordParts;
 import io.github.kafkatxn.jdbc.OutboxTables.RelayRow;
 import io.github.kafkatxn.jdbc.OutboxTables.ReplacedException;
 import io.github.kafkatxn.producer.ProducerSettings;
@@ -8,6 +9,7 @@ import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.TxnError;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CountDownLatch;
@@ -222,7 +224,12 @@ final class OutboxRelay {
             SortedMap<Long, ProducerRecord<byte[], byte[]>> records)
             throws InterruptedException, ExecutionException, SQLException {
         Transaction<byte[], byte[]> transaction = active.beginTransaction().orElseThrow();
-        records.values().forEach(transaction::send);
+        for (var parts = RecordParts.of(List.copyOf(records.values())).iterator(); parts.hasNext(); ) {
+            parts.next().forEach(transaction::send);
+            if (parts.hasNext() && !transaction.flush().isSuccess()) {
+                break;
+            }
+        }
         Future<RecordMetadata> position = transaction.send(positions.recordFor(transaction.transactionalId(), batch));
         TxnError error = transaction.commit().error().orElse(null);
         if (error != null) {

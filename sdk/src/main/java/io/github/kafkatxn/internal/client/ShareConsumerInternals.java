@@ -111,6 +111,9 @@ public final class ShareConsumerInternals<K, V> {
                 throw new IllegalStateException("the consumer already has records of " + partition.topicPartition());
             }
         });
+        // This call removes empty batches. Before 4.4, the client would merge the new batch into such a batch, and keep
+        // only its records.
+        fetch.isEmpty();
         returnRecords(taken, fetch);
     }
 

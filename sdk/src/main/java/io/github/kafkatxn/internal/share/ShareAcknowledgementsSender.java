@@ -98,7 +98,7 @@ public final class ShareAcknowledgementsSender {
      */
     public void send(ShareAcknowledgements acknowledgements, ShareGroupMetadata member, Deadline deadline) {
         ProducerInternals producer = internals.orElseThrow(() -> new MissingCapabilityException(
-                "share acknowledgements in a transaction do not work with this version of kafka-clients: use 4.4.0"));
+                "share acknowledgements in a transaction do not work with this client: use kafka-clients 4.4.0"));
         if (!producer.isTransactionVersion2()) {
             // With an older version, a late request could become part of the next transaction, which has the same
             // epoch.

@@ -1,0 +1,34 @@
+package io.github.kafkatxn.internal.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RecordPartsTest {
+
+    /** Each part costs a request, so an ordinary batch must have only one. A record is written as topic:bytes. */
+    @ParameterizedTest
+    @CsvSource({
+        "a:1 a:5000 a:1 a:7000, 1",
+        "a:20000 b:1 a:30000 b:1, 1",
+        "a:20000 a:1, 2",
+        "a:1 a:20000, 2",
+        "a:20000 a:1 a:20000 a:1 a:10000 a:1, 2",
+        "a:20000 a:1 a:30000 a:1, 4"
+    })
+    void onlyATinyRecordNextToTheLargestOneOfItsTopicNeedsAnotherPart(String sizes, int expected) {
+        List<ProducerRecord<byte[], byte[]>> records = Stream.of(sizes.split(" "))
+                .map(each -> new ProducerRecord<byte[], byte[]>(
+                        each.substring(0, 1), new byte[Integer.parseInt(each.substring(2))]))
+                .toList();
+
+        var parts = RecordParts.of(records);
+
+        assertThat(parts).hasSize(expected);
+        assertThat(parts.stream().flatMap(List::stream)).containsExactlyElementsOf(records);
+    }
+}
