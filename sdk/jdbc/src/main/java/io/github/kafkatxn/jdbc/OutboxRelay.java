@@ -248,7 +248,7 @@ final class OutboxRelay {
                                     ? adviceForRow(
                                             error,
                                             records.values().iterator().next().topic())
-                                    : ""),
+                                    : " The next attempt starts with a single row."),
                     error.cause());
         }
         return position.get().offset();
