@@ -89,9 +89,9 @@ abstract class ShareLocksContract extends ShareContract {
                 .until(() -> get(probe().admin()
                                 .describeShareGroups(List.of(topics.group()))
                                 .all())
-                        .get(topics.group())
-                        .members()
-                        .isEmpty());
+                        .values()
+                        .stream()
+                        .allMatch(group -> group.members().isEmpty()));
         feed(topics, 0, 1);
         processor.resume();
         eventually("the output after the pause")
