@@ -23,10 +23,8 @@ import org.jspecify.annotations.Nullable;
  * following properties have other defaults than in Kafka. You can change them with {@link Builder#property}.
  *
  * <ul>
- *   <li>{@code batch.size=65536}: the producer collects records in large batches. If a transaction writes to hundreds
- *       of partitions, and your code does not wait for single records, {@code linger.ms=100} is faster. A pool uses
- *       that value. It keeps the memory of a batch for each partition that it writes to at the same time, so even
- *       larger batches are expensive with many partitions.
+ *   <li>{@code batch.size=65536}: the producer collects records in large batches. It keeps the memory of a batch for
+ *       each partition that it writes to at the same time, so even larger batches are expensive with many partitions.
  *   <li>{@code retry.backoff.ms=2}: after a commit, a broker answers {@code CONCURRENT_TRANSACTIONS} until it has
  *       finished the transaction, which usually takes a millisecond or two. The wait doubles with each further retry:
  *       up to {@code retry.backoff.max.ms} for records, and up to 100 ms for requests to a coordinator.
@@ -41,7 +39,9 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>In a pool, {@code transaction.timeout.ms} defaults to 10 s; see {@link TransactionPool#start}. If you do not set
- * {@code max.block.ms}, a pool uses 2 s for it, and a call timeout of at most 5 s.
+ * {@code max.block.ms}, a pool uses 2 s for it, and a call timeout of at most 5 s. A pool also uses
+ * {@code linger.ms=100}. That value makes a {@code TransactionalProducer} faster too, if a transaction writes to
+ * hundreds of partitions and your code does not wait for single records.
  */
 public final class ProducerSettings {
 

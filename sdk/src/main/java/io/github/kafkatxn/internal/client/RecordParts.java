@@ -16,13 +16,16 @@ public final class RecordParts {
     /** Hardly any topic has a smaller {@code max.message.bytes}. */
     private static final int LARGE_BYTES = 8_000;
 
+    /** Each part waits for the brokers. With more parts, a transaction of valid records would become too slow. */
+    private static final int MOST_PARTS = 8;
+
     private RecordParts() {}
 
     /**
      * {@return the records, in parts that the producer must flush separately} KafkaProducer splits a record batch that
      * is too large for its topic, but cannot separate a tiny record from a large one. It would repeat the split until
      * the deadline. So no part contains both for one topic, unless an earlier part had a record that was at least as
-     * large.
+     * large, or the part is the eighth and last one.
      */
     public static List<List<ProducerRecord<byte[], byte[]>>> of(List<ProducerRecord<byte[], byte[]>> records) {
         List<List<ProducerRecord<byte[], byte[]>>> parts = new ArrayList<>();
@@ -30,7 +33,7 @@ public final class RecordParts {
         Map<String, Integer> large = new HashMap<>();
         Set<String> tiny = new HashSet<>();
         int from = 0;
-        for (int i = 0; i < records.size(); i++) {
+        for (int i = 0; i < records.size() && parts.size() < MOST_PARTS - 1; i++) {
             String topic = records.get(i).topic();
             int size = RecordSize.of(records.get(i));
             boolean isTiny = size < TINY_BYTES;

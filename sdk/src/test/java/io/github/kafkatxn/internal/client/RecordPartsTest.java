@@ -18,7 +18,8 @@ class RecordPartsTest {
         "a:20000 a:1, 2",
         "a:1 a:20000, 2",
         "a:20000 a:1 a:20000 a:1 a:10000 a:1, 2",
-        "a:20000 a:1 a:30000 a:1, 4"
+        "a:20000 a:1 a:30000 a:1, 4",
+        "a:9001 a:1 a:9002 a:1 a:9003 a:1 a:9004 a:1 a:9005 a:1 a:9006 a:1, 8"
     })
     void onlyATinyRecordNextToTheLargestOneOfItsTopicNeedsAnotherPart(String sizes, int expected) {
         List<ProducerRecord<byte[], byte[]>> records = Stream.of(sizes.split(" "))
