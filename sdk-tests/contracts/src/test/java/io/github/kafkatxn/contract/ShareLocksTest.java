@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract;
 
+import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ClusterSettings;
@@ -10,6 +11,7 @@ import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.StopReason;
 import java.net.ConnectException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AutoClose;
@@ -49,6 +51,22 @@ class ShareLocksTest {
             target.cluster().faults().on(ApiKey.SHARE_GROUP_HEARTBEAT).answerWith(Errors.GROUP_AUTHORIZATION_FAILED);
 
             assertThat(awaitStop(processor).kind()).isEqualTo(StopReason.Kind.CONFIGURATION);
+        }
+
+        @Test
+        void aPauseWarnsIfTheGroupStartsAtTheLatestOffset() {
+            Topics topics = shareTopics(1);
+            configure(topics, Map.of("share.auto.offset.reset", "latest"));
+            try (CapturedLog log = new CapturedLog()) {
+                Processor processor = start(settings(topics).on(topics.input(), topics.copy()));
+                eventually("the check of the group")
+                        .until(() -> !log.lines("skips old records").isEmpty());
+
+                processor.pause();
+
+                eventually("the warning")
+                        .until(() -> !log.lines("the group can skip records").isEmpty());
+            }
         }
 
         /** Each lost connection adds a delivery. The broker would drop the record after the fifth one. */

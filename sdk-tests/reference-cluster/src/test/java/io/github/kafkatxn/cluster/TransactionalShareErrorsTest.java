@@ -138,6 +138,25 @@ class TransactionalShareErrorsTest {
         }
     }
 
+    /** INVALID_RECORD_STATE would make the member release a record that it still holds. */
+    @Test
+    void acknowledgementWaitsForTheMarkerOfItsAbortedTransaction() throws Exception {
+        try (ShareFixture fixture = new ShareFixture(1)) {
+            Worker worker = fixture.workerWith(1);
+            assertThat(fixture.acknowledgeInTransaction(worker, 0, 0, ACCEPT)).isEqualTo(Errors.NONE);
+            FaultRule held = fixture.cluster.faults().onTransaction(ID).holdBeforeMarkers();
+            Identity next = fixture.coordinator().end(5, ID, worker.producer(), false);
+            held.awaitHit();
+
+            assertThat(fixture.acknowledgeInTransactionOnce(worker.member(), next, IN, 0, 0, ACCEPT))
+                    .isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
+
+            held.release();
+            assertThat(fixture.acknowledgeInTransaction(worker.member(), next, IN, 0, 0, ACCEPT))
+                    .isEqualTo(Errors.NONE);
+        }
+    }
+
     @Test
     void acknowledgementsOfAFencedProducerAreAborted() throws Exception {
         try (ShareFixture fixture = new ShareFixture(1)) {
