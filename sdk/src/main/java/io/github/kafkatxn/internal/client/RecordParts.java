@@ -17,7 +17,7 @@ public final class RecordParts {
     private static final int LARGE_BYTES = 8_000;
 
     /** Each part waits for the brokers. With more parts, a transaction of valid records would become too slow. */
-    private static final int MOST_PARTS = 8;
+    private static final int MOST_PARTS = 32;
 
     private RecordParts() {}
 
@@ -25,7 +25,7 @@ public final class RecordParts {
      * {@return the records, in parts that the producer must flush separately} KafkaProducer splits a record batch that
      * is too large for its topic, but cannot separate a tiny record from a large one. It would repeat the split until
      * the deadline. So no part contains both for one topic, unless an earlier part had a record that was at least as
-     * large, or the part is the eighth and last one.
+     * large, or the part is the 32nd and last one.
      */
     public static List<List<ProducerRecord<byte[], byte[]>>> of(List<ProducerRecord<byte[], byte[]>> records) {
         List<List<ProducerRecord<byte[], byte[]>>> parts = new ArrayList<>();

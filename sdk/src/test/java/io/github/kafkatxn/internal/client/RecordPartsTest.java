@@ -3,8 +3,10 @@ package io.github.kafkatxn.internal.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -19,7 +21,7 @@ class RecordPartsTest {
         "a:1 a:20000, 2",
         "a:20000 a:1 a:20000 a:1 a:10000 a:1, 2",
         "a:20000 a:1 a:30000 a:1, 4",
-        "a:9001 a:1 a:9002 a:1 a:9003 a:1 a:9004 a:1 a:9005 a:1 a:9006 a:1, 8"
+        "a:9001 a:1 a:9002 a:1 a:9003 a:1 a:9004 a:1 a:9005 a:1 a:9006 a:1, 12"
     })
     void onlyATinyRecordNextToTheLargestOneOfItsTopicNeedsAnotherPart(String sizes, int expected) {
         List<ProducerRecord<byte[], byte[]>> records = Stream.of(sizes.split(" "))
@@ -31,5 +33,14 @@ class RecordPartsTest {
 
         assertThat(parts).hasSize(expected);
         assertThat(parts.stream().flatMap(List::stream)).containsExactlyElementsOf(records);
+    }
+
+    @Test
+    void theNumberOfPartsIsLimited() {
+        List<ProducerRecord<byte[], byte[]>> growing = IntStream.range(0, 100)
+                .mapToObj(i -> new ProducerRecord<byte[], byte[]>("a", new byte[i % 2 == 0 ? 9_000 + i : 1]))
+                .toList();
+
+        assertThat(RecordParts.of(growing)).hasSize(32);
     }
 }
