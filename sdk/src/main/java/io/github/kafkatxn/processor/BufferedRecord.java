@@ -13,9 +13,6 @@ import org.jspecify.annotations.Nullable;
  * it is part of.
  */
 final class BufferedRecord {
-    /** Outputs below this size in bytes are not counted, because the number of records limits them. */
-    static final int SMALL_OUTPUTS = 1_000;
-
     final PartitionQueue queue;
 
     /** As it was read. The application only receives copies. */
@@ -86,13 +83,10 @@ final class BufferedRecord {
         this.input = input;
     }
 
-    /** Adds the outputs to the memory that the lane uses, unless they are smaller than {@link #SMALL_OUTPUTS}. */
+    /** Sets the size of the outputs in the memory that the lane uses. */
     void countOutputs(int bytes) {
-        int counted = bytes < SMALL_OUTPUTS ? 0 : bytes;
-        if (counted != outputBytes) {
-            queue.outputBytes.addAndGet(counted - outputBytes);
-            outputBytes = counted;
-        }
+        queue.outputBytes.addAndGet(bytes - outputBytes);
+        outputBytes = bytes;
     }
 
     /** {@return its approximate size in memory, in bytes} */

@@ -192,7 +192,7 @@ final class ClusterCheck {
         if (matches) {
             LOG.warn(
                     "{}: the share group {} because of {}={} (see the guide share-groups.md)."
-                            + " Change it with kafka-configs.sh"
+                            + " Stop all instances before they process records, and run kafka-configs.sh"
                             + " --bootstrap-server HOST:PORT --alter --group {} --add-config {}={}",
                     settings.name,
                     consequence,

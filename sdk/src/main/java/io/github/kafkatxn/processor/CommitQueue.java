@@ -47,6 +47,7 @@ final class CommitQueue {
     private static final long BACKLOG_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private static final int MAX_RECORDS = 50_000;
+    private static final int USUAL_RECORD_BYTES = 1_000;
     private static final long MAX_BYTES = 64L << 20;
 
     /** Each partition may have outputs of this size that are not committed. */
@@ -58,8 +59,7 @@ final class CommitQueue {
     private final IntSupplier lanes;
 
     /**
-     * Limits the uncommitted records, and thus the memory of small outputs. A transaction takes at most half of them,
-     * so that the lane can fetch meanwhile.
+     * Limits the uncommitted records. A transaction takes at most half of them, so that the lane can fetch meanwhile.
      */
     private final int maxRecords;
 
@@ -99,8 +99,7 @@ final class CommitQueue {
     CommitQueue(Duration commitInterval, IntSupplier lanes) {
         this.intervalNanos = commitInterval.toNanos();
         this.lanes = lanes;
-        this.maxRecords =
-                (int) Math.max(4 * RECORDS_AT_ONCE, Math.min(MAX_RECORDS, maxBytes() / BufferedRecord.SMALL_OUTPUTS));
+        this.maxRecords = (int) Math.max(4 * RECORDS_AT_ONCE, Math.min(MAX_RECORDS, maxBytes() / USUAL_RECORD_BYTES));
         this.maxTransaction = maxRecords / 2;
     }
 

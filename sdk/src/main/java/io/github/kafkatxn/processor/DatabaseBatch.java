@@ -3,7 +3,6 @@ package io.github.kafkatxn.processor;
 import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.client.RecordSize;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
-import io.github.kafkatxn.processor.DatabaseTransform.UnavailableException;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import java.util.ArrayList;
 import java.util.List;
@@ -173,14 +172,14 @@ final class DatabaseBatch<K, V> {
      */
     private Exception withRollbackFailure(Exception thrown) {
         Optional<Throwable> rollback = Stream.of(thrown.getSuppressed())
-                .filter(UnavailableException.class::isInstance)
+                .filter(OutageException.class::isInstance)
                 .findFirst();
         boolean rejected =
                 suspects.size() == 1 && Causes.find(thrown, RejectedRecordException.class::isInstance) != null;
         if (rollback.isEmpty() || (rejected && ++suspects.get(0).rejections >= REJECTIONS_WITHOUT_ROLLBACK)) {
             return thrown;
         }
-        return new UnavailableException(
+        return new OutageException(
                 StopReason.withoutPeriod(rollback.get().getMessage()) + ". First failure: " + thrown, thrown);
     }
 
@@ -190,7 +189,7 @@ final class DatabaseBatch<K, V> {
             lane.stop(StopReason.of(Kind.CONFIGURATION, String.valueOf(thrown.getMessage())));
             return;
         }
-        boolean unavailable = thrown instanceof UnavailableException;
+        boolean unavailable = thrown instanceof OutageException;
         // An outage may affect only one record, for example with a statement that is always too slow.
         if (!unavailable || suspects.size() == 1) {
             suspects.forEach(record -> record.alone = true);
@@ -201,7 +200,7 @@ final class DatabaseBatch<K, V> {
         }
         Exception failure = unavailable || !suspects.isEmpty()
                 ? thrown
-                : new UnavailableException("Could not check or store the position of " + first.queue, thrown);
+                : new OutageException("Could not check or store the position of " + first.queue, thrown);
         lane.transforms.putBack(records.subList(1, records.size()));
         if (lane.failures.failed(first, failure, unreadable)) {
             // The next database transaction stores the dead letter.

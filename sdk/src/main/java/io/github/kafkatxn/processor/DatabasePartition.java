@@ -2,7 +2,6 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.RecordSearch;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
-import io.github.kafkatxn.processor.DatabaseTransform.UnavailableException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -40,7 +39,7 @@ final class DatabasePartition {
     DatabasePartition(Lane lane, PartitionQueue queue) {
         Uuid topicId = queue.topicId;
         if (topicId == null) {
-            throw new UnavailableException("No broker has described the topic of " + queue + " yet", null);
+            throw new OutageException("No broker has described the topic of " + queue + " yet");
         }
         this.lane = lane;
         this.group = lane.settings.groupId;
@@ -61,7 +60,7 @@ final class DatabasePartition {
         if (!Optional.of(id.topicId())
                 .equals(lane.cluster.topicIds(Set.of(id.topic()), TIMEOUT).get(id.topic()))) {
             lane.possiblyRecreated.add(id.topic());
-            throw new UnavailableException("The topic " + id.topic() + " was deleted, or no broker describes it", null);
+            throw new OutageException("The topic " + id.topic() + " was deleted, or no broker describes it");
         }
         checkedPoll = polls;
     }
@@ -83,7 +82,7 @@ final class DatabasePartition {
         long start = System.nanoTime();
         while (queue.hasUncommittedStart()) {
             if (queue.lost || System.nanoTime() - start > TIMEOUT.toNanos()) {
-                throw new UnavailableException("The group has no committed offset for " + queue + " yet", null);
+                throw new OutageException("The group has no committed offset for " + queue + " yet");
             }
             lane.commits.awaitChange(CHECK_INTERVAL);
         }
@@ -115,8 +114,7 @@ final class DatabasePartition {
     /** {@return the exception for a record that the database has applied, and whose outputs it has already deleted} */
     RuntimeException alreadyCommitted(DatabaseTransaction<?, ?> transaction, long position, long offset) {
         if (committedOffset().orElse(offset) > offset) {
-            return new UnavailableException(
-                    "Another member has taken over " + queue + " and processed this record", null);
+            return new OutageException("Another member has taken over " + queue + " and processed this record");
         }
         return mismatch(
                 transaction,

@@ -4,7 +4,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.config.ConfigException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A transform that changes a database exactly once for each record. Applications use {@code JdbcTransform} of the
@@ -14,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * them. If Kafka delivers one of these records again, the processor sends the stored outputs and does not call the
  * application.
  *
- * <p>An implementation must be thread-safe. Its methods throw {@link UnavailableException} to make the processor wait,
- * and {@link ConfigException} to stop it.
+ * <p>An implementation must be thread-safe. Its methods throw {@link OutageException} to make the processor wait, and
+ * {@link ConfigException} to stop it.
  *
  * @param <K> key type of the input
  * @param <V> value type of the input
@@ -88,22 +87,5 @@ public interface DatabaseTransform<K, V> {
         /** Rolls the transaction back, unless it is committed. */
         @Override
         void close();
-    }
-
-    /**
-     * The database cannot apply a record now, but the record is not at fault. The processor treats this as an outage.
-     */
-    final class UnavailableException extends RuntimeException {
-        private static final long serialVersionUID = 1L;
-
-        /**
-         * Creates the exception.
-         *
-         * @param message what has failed
-         * @param cause the exception behind it, or null
-         */
-        public UnavailableException(String message, @Nullable Throwable cause) {
-            super(message, cause);
-        }
     }
 }

@@ -90,7 +90,7 @@ final class FailedRecordTracker {
             transforms.retryLater(record, Duration.ZERO, false);
             return false;
         }
-        boolean rejected = !(thrown instanceof DatabaseTransform.UnavailableException)
+        boolean rejected = !(thrown instanceof OutageException)
                 && Causes.find(thrown, RejectedRecordException.class::isInstance) != null;
         Throwable outage = rejected ? null : Causes.find(thrown, this::isOutage);
         if (outage != null) {
@@ -351,7 +351,7 @@ final class FailedRecordTracker {
     private boolean isOutage(Throwable exception) {
         return exception instanceof MissingTopicException
                 || exception instanceof NoAnswerException
-                || exception instanceof DatabaseTransform.UnavailableException
+                || exception instanceof OutageException
                 || isOutageOfApplication(exception);
     }
 

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Bootstrap;
+import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
@@ -21,10 +22,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.PartitionInfo;
-import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -112,12 +113,7 @@ final class Lane {
             for (int i = 0; i < settings.parallelism; i++) {
                 TransformWorker worker = new TransformWorker(this);
                 workers.add(worker);
-                Runnable task = task("a transform", worker::run);
-                if (settings.executor != null) {
-                    settings.executor.execute(task);
-                } else {
-                    daemon("kafka-txn-transform " + this + "/" + i, task);
-                }
+                startWorker(i, task("a transform", worker::run));
                 started++;
             }
             if (awaitStart()) {
@@ -136,9 +132,18 @@ final class Lane {
         }
     }
 
+    private void startWorker(int index, Runnable task) {
+        if (settings.threadFactory == null) {
+            daemon("kafka-txn-transform " + this + "/" + index, task);
+        } else {
+            Objects.requireNonNull(settings.threadFactory.newThread(task), "threadFactory has returned no thread")
+                    .start();
+        }
+    }
+
     /**
-     * Waits until both transactional ids are initialised, a transform can run and all topics exist. The lane must not
-     * poll before, because it would keep partitions that it cannot process.
+     * Waits until both transactional ids are initialised and all topics exist. The lane must not poll before, because
+     * it would keep partitions that it cannot process.
      */
     private boolean awaitStart() throws InterruptedException {
         CompletableFuture<?> tables = databasePartitions.checkTables();
@@ -147,7 +152,7 @@ final class Lane {
         }
         while (!stop.isRequested()) {
             if (connected.await(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
-                TxnError error = hasThread() ? check.check() : noThread();
+                TxnError error = check.check();
                 if (error == null) {
                     backoff.succeeded();
                     notifyListeners(listener -> listener.onStarted(number, guarantee()));
@@ -158,17 +163,6 @@ final class Lane {
             }
         }
         return false;
-    }
-
-    /** {@return whether transforms can run} An executor may have given all its threads to other lanes. */
-    private boolean hasThread() {
-        return settings.executor == null || workers.stream().anyMatch(TransformWorker::isStarted);
-    }
-
-    private TxnError noThread() {
-        String message = "the executor has no free thread for this lane. It needs lanes * parallelism = "
-                + settings.lanes * settings.parallelism + " threads";
-        return ErrorClassifier.classify(Operation.INIT, new TimeoutException(message), Condition.NEW);
     }
 
     /** Lets running transforms end, and commits the outputs. Interrupts transforms that take too long. */
@@ -314,6 +308,13 @@ final class Lane {
                 if (!backoff.waitBeforeRetry(ErrorClassifier.classify(Operation.POLL, e, Condition.NEW))) {
                     throw new InterruptedException("the processor stops");
                 }
+            } catch (KafkaException e) {
+                if (Causes.find(e, Error.class::isInstance) != null) {
+                    throw e;
+                }
+                String message = Causes.withRoot("Cannot create a consumer with these properties: " + e, e);
+                stop(StopReason.of(Kind.CONFIGURATION, message, e));
+                throw new InterruptedException("the processor stops");
             }
         }
     }
@@ -415,10 +416,6 @@ final class Lane {
      */
     private Runnable task(String what, Task task) {
         return () -> {
-            if (CURRENT.get() != null) {
-                throw new ConfigException("the executor runs a transform on the calling thread, which has other work."
-                        + " Use an executor with threads of its own, and without CallerRunsPolicy");
-            }
             CURRENT.set(this);
             try {
                 task.run();
@@ -427,7 +424,6 @@ final class Lane {
             } catch (Throwable e) {
                 stop(StopReason.unexpected(what, e));
             } finally {
-                CURRENT.remove();
                 running.countDown();
             }
         };

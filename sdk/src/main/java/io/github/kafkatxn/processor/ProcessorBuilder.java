@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -41,7 +41,7 @@ public final class ProcessorBuilder<P extends Processor> {
     String instance;
 
     @Nullable
-    Executor executor;
+    ThreadFactory threadFactory;
 
     int lanes = 1;
     int parallelism = 1;
@@ -206,18 +206,17 @@ public final class ProcessorBuilder<P extends Processor> {
     }
 
     /**
-     * Runs the transforms on threads of the application, for example virtual threads. By default the processor creates
-     * its own.
+     * Creates the threads that run the transforms, for example {@code Thread.ofVirtual().factory()}. The processor
+     * starts {@code lanes * parallelism} of them, and they end when it stops. By default it creates daemon threads.
      *
-     * <p>An executor interrupts its threads when it shuts down. So if a transform returns with the interrupt flag set,
-     * the processor discards the outputs and calls the transform again. It does this only once for each record.
+     * <p>An application server interrupts the threads of its factory when it shuts down. So if a transform returns with
+     * the interrupt flag set, the processor discards the outputs and calls the transform again, once for each record.
      *
-     * @param executor must be able to run {@code lanes * parallelism} tasks at the same time, until the processor
-     *     stops; the application shuts it down afterwards
+     * @param factory must be thread-safe, and must return a new thread for each call
      * @return this
      */
-    public ProcessorBuilder<P> executor(Executor executor) {
-        this.executor = Objects.requireNonNull(executor, "executor");
+    public ProcessorBuilder<P> threadFactory(ThreadFactory factory) {
+        this.threadFactory = Objects.requireNonNull(factory, "threadFactory");
         return this;
     }
 
@@ -267,7 +266,8 @@ public final class ProcessorBuilder<P extends Processor> {
 
     /**
      * Recognises exceptions that are not the record's fault, because another system does not work at the moment. The
-     * processor then repeats the record until the system works again.
+     * processor then repeats the record until the system works again. Use it for the exceptions of libraries; your own
+     * code can throw an {@link OutageException}.
      *
      * <p>The processor calls the predicate with the exception that a transform or serde threw, then with each of its
      * causes. Each call of this method adds a predicate, and one match is enough.

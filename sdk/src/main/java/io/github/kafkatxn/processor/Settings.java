@@ -12,7 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -57,7 +57,7 @@ final class Settings {
     final int lanes;
     final int parallelism;
     final TransformOrder order;
-    final @Nullable Executor executor;
+    final @Nullable ThreadFactory threadFactory;
     final Duration commitInterval;
     final Duration transformTimeout;
     final Duration shutdownTimeout;
@@ -104,7 +104,7 @@ final class Settings {
         this.lanes = builder.lanes;
         this.parallelism = builder.parallelism;
         this.order = builder.shareGroup ? TransformOrder.NONE : builder.order;
-        this.executor = builder.executor;
+        this.threadFactory = builder.threadFactory;
         this.commitInterval = builder.commitInterval;
         this.transformTimeout = builder.transformTimeout;
         this.shutdownTimeout = builder.shutdownTimeout;
@@ -273,7 +273,7 @@ final class Settings {
                     ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(2L << 20, Math.min(8L << 20, shareOfHeap)));
         }
         properties.putIfAbsent(ProducerConfig.SEND_BUFFER_CONFIG, -1);
-        // Large batches reach the brokers while the transaction is still open.
+        // The default timeouts leave room for this value.
         properties.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, 5);
         properties.putIfAbsent(ProducerConfig.BATCH_SIZE_CONFIG, 131_072);
         Timeouts.addShortTransactionTimeout(properties);

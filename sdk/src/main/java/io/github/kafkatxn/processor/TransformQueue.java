@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 final class TransformQueue {
     private static final int RECORDS_AT_ONCE = 250;
 
+    /** In one turn, a worker adds outputs of this size before it checks the memory. The check needs a lock. */
+    private static final int UNCHECKED_BYTES = 64 << 10;
+
     /** After this time a worker continues with another partition. */
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -166,11 +169,15 @@ final class TransformQueue {
      * Returns whether a worker must put its other records back before it has transformed all of them.
      *
      * @param queue their partition
+     * @param outputBytes the size of the partition's outputs when the worker has taken them
      * @param start when it has taken them, in {@link System#nanoTime()}
      * @param now the present time
      */
-    boolean mustPutBack(PartitionQueue queue, long start, long now) {
-        return paused || retries.hasUrgent(now) || now - start > TURN_NANOS || commits.hasTooManyOutputs(queue);
+    boolean mustPutBack(PartitionQueue queue, long outputBytes, long start, long now) {
+        return paused
+                || retries.hasUrgent(now)
+                || now - start > TURN_NANOS
+                || (queue.outputBytes.get() - outputBytes > UNCHECKED_BYTES && commits.hasTooManyOutputs(queue));
     }
 
     private boolean takeReady(List<BufferedRecord> taken) {
@@ -180,8 +187,8 @@ final class TransformQueue {
             Map.Entry<PartitionQueue, Partition> each = all.next();
             PartitionQueue queue = each.getKey();
             Partition partition = each.getValue();
-            if (!paused && !queue.leaving && partition.blockedBy == null) {
-                takeReady(partition, taken);
+            if (!paused && !queue.leaving && partition.blockedBy == null && partition.peek() != null) {
+                takeReady(queue, partition, taken);
             }
             if (queue.leaving) {
                 all.remove();
@@ -202,15 +209,14 @@ final class TransformQueue {
         return false;
     }
 
-    private void takeReady(Partition partition, List<BufferedRecord> taken) {
+    private void takeReady(PartitionQueue queue, Partition partition, List<BufferedRecord> taken) {
+        boolean tooManyOutputs = shareGroup ? commits.hasManyOutputs() : commits.hasTooManyOutputs(queue);
         int limit = 1;
         for (BufferedRecord next = partition.peek(); next != null && taken.size() < limit; next = partition.peek()) {
             // If too many outputs wait for the commit, only the next record of the partition may add outputs: the
             // others cannot be committed before it.
-            boolean tooManyOutputs = shareGroup
-                    ? commits.hasManyOutputs()
-                    : commits.hasTooManyOutputs(next.queue) && !next.queue.isNext(next);
-            if (tooManyOutputs || (!taken.isEmpty() && !canFollow(taken.get(taken.size() - 1), next))) {
+            boolean mustWait = tooManyOutputs && (shareGroup || !queue.isNext(next));
+            if (mustWait || (!taken.isEmpty() && !canFollow(taken.get(taken.size() - 1), next))) {
                 return;
             }
             partition.removeFirst();

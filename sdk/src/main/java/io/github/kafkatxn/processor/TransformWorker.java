@@ -110,9 +110,10 @@ final class TransformWorker {
         }
         long start = System.nanoTime();
         long now = start;
+        long outputBytes = first.queue.outputBytes.get();
         for (int i = 0; i < records.size(); i++) {
             BufferedRecord record = records.get(i);
-            if (i > 0 && transforms.mustPutBack(record.queue, start, now)) {
+            if (i > 0 && transforms.mustPutBack(record.queue, outputBytes, start, now)) {
                 transforms.putBack(records.subList(i, records.size()));
                 return;
             }
@@ -201,8 +202,8 @@ final class TransformWorker {
             Exception late = new TransformTimeoutException(lane.settings.transformTimeout);
             late.addSuppressed(thrown == null ? new InterruptedException() : thrown);
             thrown = late;
-        } else if (interrupted && thrown == null && lane.settings.executor != null && !last.wasInterrupted) {
-            // The executor may have interrupted the transform, which has then returned without some of its outputs.
+        } else if (interrupted && thrown == null && lane.settings.threadFactory != null && !last.wasInterrupted) {
+            // The owner of the factory may have interrupted the transform, which has then omitted some outputs.
             thrown = new InterruptedException("the transform has returned with the interrupt flag set");
         }
         if (thrown == null && end != State.NOT_NEEDED && lane.topicLimits.needsCheck(last)) {
@@ -264,10 +265,6 @@ final class TransformWorker {
     /** Interrupts the transform of this record, because the lane does not need its outputs any more. */
     void interrupt(BufferedRecord record) {
         interrupt(record, record.startedAt, State.NOT_NEEDED);
-    }
-
-    boolean isStarted() {
-        return thread != null;
     }
 
     /** {@return whether a record of this partition is being transformed} */

@@ -76,9 +76,10 @@ final class ProducerProperties {
                 "linger.ms=" + linger + " plus request.timeout.ms=" + request + " must be at most"
                         + " delivery.timeout.ms=" + delivery
                         + ". Decrease them, or increase delivery.timeout.ms and transaction.timeout.ms");
+        require(block >= 1, "max.block.ms=" + block + " must be at least 1 ms");
         require(
-                block >= 1 && block <= callTimeout.toMillis(),
-                "max.block.ms=" + block + " must be from 1 to callTimeout=" + callTimeout.toMillis() + " ms");
+                block <= callTimeout.toMillis(),
+                "max.block.ms=" + block + " must be at most callTimeout=" + callTimeout.toMillis() + " ms");
         long batch = number(parsed, ProducerConfig.BATCH_SIZE_CONFIG);
         long buffer = number(parsed, ProducerConfig.BUFFER_MEMORY_CONFIG);
         require(batch <= buffer, "batch.size=" + batch + " must be at most buffer.memory=" + buffer);

@@ -72,6 +72,14 @@ class CommitQueueTest {
         assertThat(commits.fullPartitions(Duration.ZERO)).contains(empty, last);
     }
 
+    /** The limit for the number of records does not apply to slow partitions. */
+    @Test
+    void smallOutputsFillTheMemoryToo() {
+        Stream.generate(() -> record(empty, new byte[1])).limit(50_000).forEach(record -> record.countOutputs(900));
+
+        assertThat(commits.hasTooManyOutputs(empty)).isTrue();
+    }
+
     @Test
     void transactionsGrowOnlyAfterAFastFlush() {
         TransactionContents batch = new TransactionContents();

@@ -181,9 +181,9 @@ class ProducerSettingsTest {
                 invalid(
                         b -> b.callTimeout(Duration.ofSeconds(30)).property("max.block.ms", 30_001),
                         "max.block.ms=30001",
-                        "from 1 to",
+                        "at most",
                         "30000 ms"),
-                invalid(b -> b.property("max.block.ms", 0), "max.block.ms=0", "from 1 to"),
+                invalid(b -> b.property("max.block.ms", 0), "max.block.ms=0", "at least 1"),
                 invalid(b -> b.property("retries", 0), "retries=0", "delivery.timeout.ms"),
                 invalid(
                         b -> b.property("max.in.flight.requests.per.connection", 6),

@@ -16,14 +16,14 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewPartitions;
@@ -86,18 +86,18 @@ abstract class ApplicationCodeContract extends ProcessorContract {
     }
 
     @Test
-    void outputsAreDiscardedIfTheExecutorInterruptsATransformThatThenReturns() {
+    void outputsAreDiscardedIfTheOwnerOfTheThreadFactoryInterruptsATransformThatThenReturns() {
         Topics topics = topics(1);
         feedUniqueKeys(topics, 0, 10);
         CountDownLatch waiting = new CountDownLatch(1);
-        ExecutorService executor = Executors.newSingleThreadExecutor();
+        AtomicReference<Thread> thread = new AtomicReference<>();
 
         start(withDefaults(topics)
-                .executor(executor)
+                .threadFactory(task -> thread.updateAndGet(none -> new Thread(task)))
                 .maxAttempts(1)
                 .on(topics.input(), returningIfInterrupted(topics, waiting)));
         await(waiting);
-        executor.shutdownNow();
+        Objects.requireNonNull(thread.get()).interrupt();
 
         assertOutputs(topics, ApplicationCodeContract::twoOutputs);
     }

@@ -20,9 +20,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.clients.consumer.RangeAssignor;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -54,7 +51,7 @@ class LaneErrorsTest extends ProcessorContract {
         SERDE,
         CONSUMER,
         PRODUCER,
-        EXECUTOR,
+        THREAD_FACTORY,
         OUTAGE_PREDICATE
     }
 
@@ -150,32 +147,6 @@ class LaneErrorsTest extends ProcessorContract {
         }
     }
 
-    /** A pool with CallerRunsPolicy does this too, if it is busy. The thread of the lane would never poll. */
-    @Test
-    void anExecutorThatRunsTransformsOnTheCallingThreadStopsTheProcessor() {
-        Topics topics = topics(1);
-
-        StopReason reason = awaitStop(start(copy(topics).executor(Runnable::run)));
-
-        assertThat(reason.kind()).isEqualTo(Kind.CONFIGURATION);
-        assertThat(reason.message()).contains("executor", "CallerRunsPolicy");
-    }
-
-    @Test
-    void aLaneThatFindsNoFreeThreadLeavesThePartitionsToOthers() {
-        Topics topics = topics(2);
-        feedAll(topics, 10);
-        ExecutorService pool = Executors.newSingleThreadExecutor();
-
-        Processor processor = start(copy(topics).lanes(2).executor(pool));
-        assertCopied(topics);
-
-        processor.close();
-        pool.shutdown();
-        assertThat(processor.stopReason())
-                .hasValueSatisfying(reason -> assertThat(reason.isRequested()).isTrue());
-    }
-
     @Test
     void aProcessorWithAVeryLongShutdownTimeoutLeavesItsGroup() {
         Topics topics = topics(1);
@@ -237,6 +208,24 @@ class LaneErrorsTest extends ProcessorContract {
         assertThat(reason.message()).contains("java.lang.String", "ConsumerPartitionAssignor");
     }
 
+    @Test
+    void aMissingTruststoreIsNamedByThePreflightCheckAndByTheStop() {
+        ProcessorBuilder<ExactlyOnceProcessor> builder = copy(topics(1))
+                .clientProperty("security.protocol", "SSL")
+                .clientProperty("ssl.truststore.location", "missing.jks");
+
+        try (Processor checked = builder.build()) {
+            assertThat(checked.preflight(Duration.ofSeconds(60), List.of()))
+                    .singleElement()
+                    .asString()
+                    .contains("missing.jks");
+        }
+        StopReason reason = awaitStop(start(builder));
+
+        assertThat(reason.kind()).isEqualTo(Kind.CONFIGURATION);
+        assertThat(reason.message()).contains("missing.jks");
+    }
+
     private ProcessorBuilder<ExactlyOnceProcessor> copy(Topics topics) {
         return withLongTimeouts(withDefaults(topics)).on(topics.input(), topics.copy());
     }
@@ -261,9 +250,9 @@ class LaneErrorsTest extends ProcessorContract {
             case TRANSFORM, SERDE -> builder;
             case CONSUMER -> builder.consumerProperty("metric.reporters", BrokenReporter.class.getName());
             case PRODUCER -> builder.producerProperty("metric.reporters", BrokenProducerReporter.class.getName());
-            case EXECUTOR ->
-                builder.executor(task -> {
-                    throw new RejectedExecutionException("a thread cannot be initialised");
+            case THREAD_FACTORY ->
+                builder.threadFactory(task -> {
+                    throw new IllegalStateException("a thread cannot be initialised");
                 });
             case OUTAGE_PREDICATE ->
                 builder.outage(exception -> {

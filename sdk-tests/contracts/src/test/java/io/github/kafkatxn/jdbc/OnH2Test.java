@@ -11,6 +11,7 @@ import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.CapturedLog;
+import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.ShareProcessor;
@@ -552,6 +553,23 @@ class OnH2Test extends DatabaseContract {
         assertThat(first.awaitStop(Shop.TIMEOUT)).isPresent();
         shop.start(shop::pay);
         assertThat(shop.valuesUntil(shop.deadLetters, "bad")).containsExactly("bad");
+    }
+
+    @Test
+    void aRecordWaitsWhileItsTransformReportsAnOutage() throws Exception {
+        AtomicInteger refusals = new AtomicInteger(3);
+        shop.order("a");
+        shop.order("b");
+
+        shop.start(shop.processor(shop.database, (connection, order, outputs) -> {
+                    shop.pay(connection, order, outputs);
+                    if (order.value().equals("b") && refusals.getAndDecrement() > 0) {
+                        throw new OutageException("the bank has returned 503");
+                    }
+                })
+                .maxAttempts(1));
+
+        shop.assertPaid("a", "b");
     }
 
     /** A transform that exceeds its timeout by 10 seconds stops the processor. */

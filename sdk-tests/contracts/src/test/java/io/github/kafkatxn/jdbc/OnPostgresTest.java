@@ -9,6 +9,7 @@ import io.github.kafkatxn.apache.ApacheKafka;
 import io.github.kafkatxn.postgres.Postgres;
 import io.github.kafkatxn.processor.Processor;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
@@ -42,6 +43,27 @@ class OnPostgresTest extends DatabaseContract {
     @BeforeEach
     void openShop() throws Exception {
         shop = new Shop(kafka.bootstrapServers(), postgres.url());
+    }
+
+    @Test
+    void aTransformMayMakeItsConnectionWritable() throws Exception {
+        shop.order("a");
+        shop.start((connection, order, outputs) -> {
+            connection.setReadOnly(false);
+            shop.pay(connection, order, outputs);
+        });
+        shop.assertPaid("a");
+    }
+
+    @Test
+    void aStatementThatNeedsANewTransactionStopsTheProcessor() throws Exception {
+        shop.order("a");
+        Processor processor = shop.start((connection, order, outputs) -> {
+            try (Statement statement = connection.createStatement()) {
+                statement.execute("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE");
+            }
+        });
+        assertThat(Shop.stopMessage(processor)).contains("Remove the statement", "before any query");
     }
 
     @Test

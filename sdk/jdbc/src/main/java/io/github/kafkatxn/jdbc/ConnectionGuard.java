@@ -23,7 +23,8 @@ final class ConnectionGuard {
 
     private @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
         String name = method.getName();
-        if (name.equals("close")) {
+        // The transaction is writable already, and PostgreSQL rejects the call in an open transaction.
+        if (name.equals("close") || (name.equals("setReadOnly") && arguments != null && !(boolean) arguments[0])) {
             return null;
         }
         if (name.equals("equals") && arguments != null) {
@@ -33,7 +34,7 @@ final class ConnectionGuard {
                 ? name.equals("commit") || name.equals("rollback")
                 : name.equals("setAutoCommit") && (boolean) arguments[0];
         // H2 commits the open transaction when the isolation level is set.
-        if (ends || name.equals("setTransactionIsolation")) {
+        if (ends || name.equals("setTransactionIsolation") || name.equals("setReadOnly")) {
             throw forbid(
                     name,
                     "Remove the call: the processor begins the transaction with the isolation level of the pool,"

@@ -2,7 +2,7 @@ package io.github.kafkatxn.jdbc;
 
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.jdbc.internal.ManagedDataSources;
-import io.github.kafkatxn.processor.DatabaseTransform;
+import io.github.kafkatxn.processor.OutageException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -137,7 +137,7 @@ public final class Database {
     RuntimeException failure(String action, Exception cause) {
         return SqlErrors.isMissingTable(cause)
                 ? new ConfigException(missingTableMessage(action, cause))
-                : new DatabaseTransform.UnavailableException("Could not " + action + ": " + cause.getMessage(), cause);
+                : new OutageException("Could not " + action + ": " + cause.getMessage(), cause);
     }
 
     String missingTableMessage(String action, Exception cause) {

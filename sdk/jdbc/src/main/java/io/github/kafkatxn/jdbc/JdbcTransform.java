@@ -3,7 +3,7 @@ package io.github.kafkatxn.jdbc;
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.processor.DatabaseTransform;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
-import io.github.kafkatxn.processor.DatabaseTransform.UnavailableException;
+import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.Outputs;
 import io.github.kafkatxn.processor.RecordTransform;
 import java.sql.Connection;
@@ -47,8 +47,8 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
          * Applies one record. Several records share a database transaction. After a rollback the processor calls this
          * method again, so it must keep no state outside the database.
          *
-         * @param connection the open transaction. If this method commits, rolls back, or sets the isolation level, the
-         *     schema or the catalog, the processor stops. Savepoints are allowed
+         * @param connection the open transaction. If this method commits, rolls back, makes it read-only, or sets the
+         *     isolation level, the schema or the catalog, the processor stops. Savepoints are allowed
          * @param record the input
          * @param outputs receives the output records, which are sent after the database has committed
          * @throws Exception if this attempt has failed; its changes are rolled back
@@ -133,7 +133,7 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
         } catch (ConfigException e) {
             throw e;
         } catch (SQLException | RuntimeException e) {
-            throw new UnavailableException("Could not connect to the database: " + e.getMessage(), e);
+            throw new OutageException("Could not connect to the database: " + e.getMessage(), e);
         }
     }
 

@@ -2,7 +2,7 @@ package io.github.kafkatxn.jdbc;
 
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
-import io.github.kafkatxn.processor.DatabaseTransform.UnavailableException;
+import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.Outputs;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -117,7 +117,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
                 store(newPosition, outputs);
             });
             transaction.commit();
-        } catch (UnavailableException e) {
+        } catch (OutageException e) {
             throw e;
         } catch (SQLException | RuntimeException e) {
             throw classify(e);
@@ -171,17 +171,22 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         try {
             transaction.close();
         } catch (SQLException | RuntimeException e) {
-            throw new UnavailableException("The connection to the database is broken: " + e.getMessage(), e);
+            throw new OutageException("The connection to the database is broken: " + e.getMessage(), e);
         }
     }
 
     /** {@return the exception itself if a record may be its cause} */
     private Exception classify(Exception thrown) {
+        if (SqlErrors.needsNewTransaction(thrown)) {
+            return new ConfigException("The transform for " + rows.topic() + " runs a statement that the database"
+                    + " rejects in an open transaction, such as SET TRANSACTION. Remove the statement: the processor"
+                    + " begins the transaction with the isolation level of the pool. Failure: " + thrown);
+        }
         if (records > 1 && SqlErrors.isConflict(thrown)) {
             limit.conflict(rows.topic());
         }
         return SqlErrors.isTemporary(thrown)
-                ? new UnavailableException("The database transaction has failed: " + thrown.getMessage(), thrown)
+                ? new OutageException("The database transaction has failed: " + thrown.getMessage(), thrown)
                 : thrown;
     }
 }

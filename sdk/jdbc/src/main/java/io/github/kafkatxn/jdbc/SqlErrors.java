@@ -35,6 +35,11 @@ final class SqlErrors {
         return hasState(thrown, "25P02");
     }
 
+    /** {@return whether the database rejects a statement because a transaction is open} */
+    static boolean needsNewTransaction(Throwable thrown) {
+        return hasState(thrown, "25001");
+    }
+
     private static boolean hasState(Throwable thrown, String... prefixes) {
         return sqlCauses(thrown)
                 .anyMatch(e -> Stream.of(prefixes).anyMatch(String.valueOf(e.getSQLState())::startsWith));

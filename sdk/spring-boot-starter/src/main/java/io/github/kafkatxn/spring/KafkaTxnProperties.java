@@ -1,11 +1,13 @@
 package io.github.kafkatxn.spring;
 
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.convert.DurationUnit;
 
 /**
  * The properties {@code kafka-txn.*}. An unknown property fails the start of the application.
@@ -43,7 +45,10 @@ public record KafkaTxnProperties(
     public record Outbox(
             @Nullable String name,
             @DefaultValue("50ms") Duration pollInterval,
-            @DefaultValue("15s") Duration takeoverAfter,
+
+            @DurationUnit(ChronoUnit.SECONDS) @DefaultValue("15s")
+            Duration takeoverAfter,
+
             @DefaultValue Map<String, String> producerProperties) {}
 
     /**

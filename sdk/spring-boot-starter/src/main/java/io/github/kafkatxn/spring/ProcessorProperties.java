@@ -48,7 +48,10 @@ public record ProcessorProperties(
         boolean shareGroup,
         @DefaultValue("true") boolean autoStartup,
         @DefaultValue List<String> outputTopics,
-        @DefaultValue("10s") Duration preflightTimeout,
+
+        @DurationUnit(ChronoUnit.SECONDS) @DefaultValue("10s")
+        Duration preflightTimeout,
+
         @Nullable String deadLetterTopic,
         @Nullable String instance,
         @Nullable Integer lanes,

@@ -71,6 +71,7 @@ class ConfigurationTest {
             give-up-after=-30                        | giveUpAfter=PT-30S
             shutdown-timeout=31                      | shutdown-timeout=PT31S
             shutdown-timeout=31s                     | at most spring.lifecycle.timeout-per-shutdown-phase=PT30S
+            preflight-timeout=-1                     | the preflight timeout PT-1S
             preflight-timeout=0s                     | payments.preflight-timeout: the preflight timeout PT0S
             consumer-properties.session.timeout.ms=9 | must be above heartbeat.interval.ms=3000
             at-least-once=true                       | is for share groups

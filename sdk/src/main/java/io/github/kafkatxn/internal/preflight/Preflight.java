@@ -1,6 +1,7 @@
 package io.github.kafkatxn.internal.preflight;
 
 import io.github.kafkatxn.internal.client.Bootstrap;
+import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.PreflightProblem;
 import io.github.kafkatxn.result.PreflightProblem.Severity;
@@ -80,11 +81,12 @@ public final class Preflight {
                 admin.close(Duration.ZERO);
             }
         } catch (KafkaException e) {
-            // If a client cannot be created, only the cause of its exception says why.
+            // If a client cannot be created, only the causes of its exception say why.
             return List.of(new PreflightProblem(
                     e instanceof RetriableException ? Severity.WARNING : Severity.ERROR,
                     CLUSTER_NOT_CHECKED + adminProperties.get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG) + ": "
-                            + Objects.requireNonNullElse(e.getCause(), e)));
+                            + Causes.withRoot(
+                                    Objects.requireNonNullElse(e.getCause(), e).toString(), e)));
         }
     }
 
