@@ -11,10 +11,16 @@ import java.util.Properties;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.awaitility.Awaitility;
@@ -58,6 +64,39 @@ class JavaClientsTest {
             assertThat(version(old)).isNotEqualTo(version(CopyApplication.class.getClassLoader()));
             assertComplete(
                     (Map<?, ?>) old.call(CopyApplication.class, "run", cluster.bootstrapServers(), protocol, RECORDS));
+        }
+    }
+
+    /** Both clients ask for the metadata of a topic id, with an empty name instead of null. */
+    @Test
+    void clientsFindATopicByItsId() throws Exception {
+        try (ReferenceCluster cluster =
+                        ReferenceCluster.start(ClusterSettings.builder().build());
+                Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrapServers()))) {
+            Uuid id = admin.createTopics(List.of(new NewTopic("in", 1, (short) 1)))
+                    .topicId("in")
+                    .get();
+            cluster.produce("in", null, "a");
+            Map<String, Object> consuming = Map.of(
+                    "bootstrap.servers",
+                    cluster.bootstrapServers(),
+                    "group.id",
+                    "g",
+                    "group.protocol",
+                    "consumer",
+                    "auto.offset.reset",
+                    "earliest");
+
+            assertThat(admin.describeTopics(TopicCollection.ofTopicIds(List.of(id)))
+                            .allTopicIds()
+                            .get()
+                            .values())
+                    .extracting(TopicDescription::name)
+                    .containsExactly("in");
+            try (var consumer = new KafkaConsumer<>(consuming, new StringDeserializer(), new StringDeserializer())) {
+                consumer.subscribe(new SubscriptionPattern("i.*"));
+                assertThat(consumer.poll(Duration.ofSeconds(60))).hasSize(1);
+            }
         }
     }
 

@@ -109,7 +109,7 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData> {
     private MetadataResponseTopic byId(
             Call<MetadataRequestData> call, ClusterImage image, MetadataRequestTopic requested) {
         Uuid id = requested.topicId();
-        if (call.version() < TOPIC_IDS_SINCE || requested.name() != null) {
+        if (call.version() < TOPIC_IDS_SINCE) {
             return error(id, requested.name(), Errors.INVALID_REQUEST);
         }
         Optional<TopicInfo> topic = image.topic(id);
