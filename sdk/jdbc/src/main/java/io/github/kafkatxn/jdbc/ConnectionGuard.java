@@ -34,11 +34,14 @@ final class ConnectionGuard {
                 ? name.equals("commit") || name.equals("rollback")
                 : name.equals("setAutoCommit") && (boolean) arguments[0];
         // H2 commits the open transaction when the isolation level is set.
-        if (ends || name.equals("setTransactionIsolation") || name.equals("setReadOnly")) {
+        if (ends || name.equals("setTransactionIsolation")) {
             throw forbid(
                     name,
                     "Remove the call: the processor begins the transaction with the isolation level of the pool,"
                             + " commits it, and rolls it back after an exception");
+        }
+        if (name.equals("setReadOnly")) {
+            throw forbid(name, "Remove the call: the processor must write its position in this transaction");
         }
         if (name.equals("setSchema") || name.equals("setCatalog")) {
             throw forbid(

@@ -47,8 +47,9 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
          * Applies one record. Several records share a database transaction. After a rollback the processor calls this
          * method again, so it must keep no state outside the database.
          *
-         * @param connection the open transaction. If this method commits, rolls back, makes it read-only, or sets the
-         *     isolation level, the schema or the catalog, the processor stops. Savepoints are allowed
+         * @param connection the open transaction. If this method calls {@code commit}, {@code rollback},
+         *     {@code setReadOnly(true)}, {@code setTransactionIsolation}, {@code setSchema} or {@code setCatalog}, the
+         *     processor stops. Savepoints are allowed
          * @param record the input
          * @param outputs receives the output records, which are sent after the database has committed
          * @throws Exception if this attempt has failed; its changes are rolled back

@@ -160,7 +160,13 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
                         + ". If the tables exist, the transform has probably changed search_path or the role."
                         + " The transform must reset both before it returns");
             }
-            throw SqlErrors.isAfterIgnoredError(e) || SqlErrors.isConflict(e)
+            if (SqlErrors.isAfterIgnoredError(e)) {
+                throw new IllegalStateException(
+                        "The transform has caught an SQL error, but PostgreSQL cannot commit after a failed statement."
+                                + " Use ON CONFLICT, or roll back to a savepoint",
+                        e);
+            }
+            throw SqlErrors.isConflict(e)
                     ? new IllegalStateException("Could not store the outputs: " + e.getMessage(), e)
                     : database.failure("store the outputs", e);
         }
@@ -179,8 +185,8 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
     private Exception classify(Exception thrown) {
         if (SqlErrors.needsNewTransaction(thrown)) {
             return new ConfigException("The transform for " + rows.topic() + " runs a statement that the database"
-                    + " rejects in an open transaction, such as SET TRANSACTION. Remove the statement: the processor"
-                    + " begins the transaction with the isolation level of the pool. Failure: " + thrown);
+                    + " rejects in an open transaction. Remove the statement; if it sets the isolation level, set the"
+                    + " level on the pool instead. Failure: " + thrown);
         }
         if (records > 1 && SqlErrors.isConflict(thrown)) {
             limit.conflict(rows.topic());
