@@ -40,8 +40,8 @@ final class FailedRecordTracker {
     /** Above the default of maxAttempts, so that a record that becomes a dead letter causes only one warning. */
     private static final int ATTEMPTS_BEFORE_WARNING = 5;
 
-    /** A dead letter keeps its exception in memory until the commit. */
-    private static final int EXCEPTION_BYTES = 4_000;
+    /** The memory of one stack frame. A dead letter keeps its exception until the commit. */
+    private static final int FRAME_BYTES = 100;
 
     private final Lane lane;
     private final Settings settings;
@@ -278,7 +278,8 @@ final class FailedRecordTracker {
                     Kind.POISON_RECORD,
                     record + " cannot be processed (failed attempts: " + record.failedAttempts + "): "
                             + StopReason.withoutPeriod(thrown)
-                            + ". Correct the transform or the serde, or set deadLetterTopic",
+                            + ". Correct the transform or the serde, or set deadLetterTopic"
+                            + " (Spring Boot: kafka-txn.processors.<bean>.dead-letter-topic)",
                     thrown));
             return false;
         }
@@ -292,7 +293,10 @@ final class FailedRecordTracker {
         record.deadLetter = thrown;
         ProducerRecord<byte[], byte[]> deadLetter = DeadLetter.of(settings, record, thrown);
         record.outputs = List.of(deadLetter);
-        record.countOutputs(RecordSize.of(deadLetter) + EXCEPTION_BYTES);
+        int frames = Causes.of(thrown)
+                .mapToInt(cause -> cause.getStackTrace().length)
+                .sum();
+        record.countOutputs(RecordSize.of(deadLetter) + frames * FRAME_BYTES);
         return true;
     }
 

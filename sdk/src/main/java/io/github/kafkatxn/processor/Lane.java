@@ -64,6 +64,7 @@ final class Lane {
     final OutputTopics outputTopics;
     final DatabasePartitions databasePartitions = new DatabasePartitions(this);
     final TopicLimits topicLimits = new TopicLimits(this);
+    final WarningLimiter slowTransforms = new WarningLimiter();
 
     /** Input topics that may have been deleted and created again. The next poll checks their ids. */
     final Set<String> possiblyRecreated = ConcurrentHashMap.newKeySet();

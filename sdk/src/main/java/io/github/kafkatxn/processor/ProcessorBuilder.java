@@ -210,7 +210,8 @@ public final class ProcessorBuilder<P extends Processor> {
      * starts {@code lanes * parallelism} of them, and they end when it stops. By default it creates daemon threads.
      *
      * <p>An application server interrupts the threads of its factory when it shuts down. So if a transform returns with
-     * the interrupt flag set, the processor discards the outputs and calls the transform again, once for each record.
+     * the interrupt flag set, the processor discards the outputs and calls the transform again. It does this at most
+     * once for each record.
      *
      * @param factory must be thread-safe, and must return a new thread for each call
      * @return this

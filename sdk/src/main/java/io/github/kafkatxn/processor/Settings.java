@@ -273,7 +273,7 @@ final class Settings {
                     ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(2L << 20, Math.min(8L << 20, shareOfHeap)));
         }
         properties.putIfAbsent(ProducerConfig.SEND_BUFFER_CONFIG, -1);
-        // The default timeouts leave room for this value.
+        // Timeouts calculates the delivery timeout from this value.
         properties.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, 5);
         properties.putIfAbsent(ProducerConfig.BATCH_SIZE_CONFIG, 131_072);
         Timeouts.addShortTransactionTimeout(properties);
@@ -343,6 +343,10 @@ final class Settings {
                 "read_committed",
                 "read_uncommitted would process records of transactions that are aborted later");
         all.putIfAbsent(ConsumerConfig.RECEIVE_BUFFER_CONFIG, -1);
+        // The consumer keeps a response of each broker in memory, in addition to the records of CommitQueue.
+        long shareOfHeap = Runtime.getRuntime().maxMemory() / 32 / builder.lanes;
+        all.putIfAbsent(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, (int)
+                Math.max(1 << 20, Math.min(ConsumerConfig.DEFAULT_FETCH_MAX_BYTES, shareOfHeap)));
         // One poll can exceed the memory limits of CommitQueue by this many records.
         all.putIfAbsent(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1_000);
         return all;

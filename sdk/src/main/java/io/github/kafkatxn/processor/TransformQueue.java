@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class TransformQueue {
     private static final int RECORDS_AT_ONCE = 250;
 
-    /** In one turn, a worker adds outputs of this size before it checks the memory. The check needs a lock. */
+    /** In one turn, a worker adds this many bytes of outputs before it checks the memory. The check needs a lock. */
     private static final int UNCHECKED_BYTES = 64 << 10;
 
     /** After this time a worker continues with another partition. */

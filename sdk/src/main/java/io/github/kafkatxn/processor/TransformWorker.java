@@ -12,9 +12,16 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Runs transforms, one at a time, until the lane ends. A lane has as many workers as {@code parallelism} says. */
 final class TransformWorker {
+    private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
+
+    /** The lane warns about a transform that runs longer than this, and longer than a fifth of its timeout. */
+    private static final Duration SUSPICIOUS = Duration.ofSeconds(30);
+
     /** A transform that still runs this long after it was interrupted will probably never return. */
     private static final Duration AFTER_INTERRUPT = Duration.ofSeconds(10);
 
@@ -289,6 +296,9 @@ final class TransformWorker {
         long startedAt = record.startedAt;
         Duration running = Duration.ofNanos(System.nanoTime() - startedAt - waitedForBroker);
         Duration limit = lane.settings.transformTimeout;
+        if (running.compareTo(SUSPICIOUS) > 0 && running.compareTo(limit.dividedBy(5)) > 0) {
+            warnAboutSlowTransform(record, running);
+        }
         if (seen != State.RUNNING && record.queue.route.databaseTransform() != null) {
             // Most drivers ignore an interrupt, for example while a statement waits for a lock.
             if (running.compareTo(limit.plus(LONGEST_DATABASE_WAIT)) > 0) {
@@ -307,6 +317,21 @@ final class TransformWorker {
                     Kind.POISON_RECORD,
                     "The transform for " + record + " took longer than transformTimeout=" + limit
                             + " and ignores the interrupt. Find out where it waits in a thread dump"));
+        }
+    }
+
+    private void warnAboutSlowTransform(BufferedRecord record, Duration running) {
+        if (lane.slowTransforms.allows("slow")) {
+            Exception where = new Exception("the stack trace of the transform");
+            where.setStackTrace(Objects.requireNonNull(thread).getStackTrace());
+            LOG.warn(
+                    "{}: the transform for {} has run for {} s. After transformTimeout={}, its attempt fails."
+                            + " If it waits for another system, give the client of that system a shorter timeout",
+                    lane,
+                    record,
+                    running.toSeconds(),
+                    lane.settings.transformTimeout,
+                    where);
         }
     }
 

@@ -127,6 +127,12 @@ class ProcessorBuilderTest {
                 .containsEntry("buffer.memory", mebibytes << 20);
     }
 
+    @Test
+    void theConsumersOfManyLanesFetchLessAtOnce() {
+        assertThat(Settings.of(builder("localhost:9092").lanes(1_000)).consumerProperties)
+                .containsEntry("fetch.max.bytes", 1 << 20);
+    }
+
     /** The processor has a small default for buffer.memory, which must not be less than a given batch.size. */
     @Test
     void aLargeBatchSizeNeedsNoOtherSetting() {

@@ -36,6 +36,24 @@ class SlowRecordsTest extends ProcessorContract {
         return target;
     }
 
+    @Test
+    void theLogShowsWhereATransformWaitsLongBeforeItsTimeout() {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+        CountDownLatch answer = new CountDownLatch(1);
+        try (CapturedLog log = new CapturedLog()) {
+            start(withDefaults(topics)
+                    .transformTimeout(Duration.ofMinutes(2))
+                    .on(topics.input(), (record, outputs) -> answer.await()));
+
+            eventually("the warning")
+                    .until(() -> !log.lines("CountDownLatch.await").isEmpty());
+            answer.countDown();
+
+            assertThat(log.lines("has run for")).singleElement().asString().contains(topics.in() + "-0 offset 0");
+        }
+    }
+
     /** With one worker, attempts that wait for a connection timeout must leave time for the other partition. */
     @Test
     void anUnavailableDatabaseWithSlowTimeoutsDoesNotStopOtherPartitions() {
