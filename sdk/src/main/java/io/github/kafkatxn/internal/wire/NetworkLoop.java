@@ -5,6 +5,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.apache.kafka.clients.ClientResponse;
@@ -35,6 +36,8 @@ final class NetworkLoop implements Runnable {
 
     /** How often to look for an available broker while all brokers are in their reconnect back-off. */
     private static final long BACKOFF_CHECK_MILLIS = 20;
+
+    private static final long IDLE_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Queue<PendingRequest> submitted = new ConcurrentLinkedQueue<>();
     private final List<PendingRequest> unsent = new ArrayList<>();
@@ -131,7 +134,8 @@ final class NetworkLoop implements Runnable {
         try {
             while (!closing) {
                 if (submitted.isEmpty()) {
-                    LockSupport.park(this);
+                    LockSupport.parkNanos(this, IDLE_CHECK_NANOS);
+                    closeIdleConnection();
                 } else {
                     completeSubmitted();
                 }
@@ -140,6 +144,22 @@ final class NetworkLoop implements Runnable {
             }
         } finally {
             closeClient();
+        }
+    }
+
+    /**
+     * Each poll closes one connection that has reached {@code connections.max.idle.ms}. A load balancer may drop an
+     * older connection silently, and the next request would then wait for its timeout.
+     */
+    private void closeIdleConnection() {
+        if (!closing && submitted.isEmpty() && clientLock.tryLock()) {
+            try {
+                poll(0);
+            } catch (RuntimeException | LinkageError e) {
+                LOG.debug("Could not check the idle connections; the next request will report the error", e);
+            } finally {
+                clientLock.unlock();
+            }
         }
     }
 

@@ -7,6 +7,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.KafkaClient;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.DisconnectException;
@@ -20,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests errors of the network client. */
 @Timeout(180)
 class NetworkLoopTest {
+    private final CountDownLatch polled = new CountDownLatch(1);
     private final List<Object> disconnected = new ArrayList<>();
 
     /** The caller then uses KafkaProducer. After a DisconnectException it would repeat the request. */
@@ -61,6 +64,20 @@ class NetworkLoopTest {
         }
         loop.close();
         thread.join();
+    }
+
+    /** The client closes idle connections only during a poll. */
+    @Test
+    void theNetworkThreadPollsWithoutARequest() throws InterruptedException {
+        NetworkLoop loop = loop(new IllegalStateException("test error"), true);
+        Thread thread = new Thread(loop);
+        thread.start();
+
+        boolean hasPolled = polled.await(30, TimeUnit.SECONDS);
+
+        loop.close();
+        thread.join();
+        assertThat(hasPolled).isTrue();
     }
 
     /** The thread ends because it cannot log the exception. */
@@ -124,7 +141,10 @@ class NetworkLoopTest {
                 KafkaClient.class.getClassLoader(),
                 new Class<?>[] {KafkaClient.class},
                 (proxy, method, arguments) -> switch (method.getName()) {
-                    case "poll" -> throw pollError;
+                    case "poll" -> {
+                        polled.countDown();
+                        throw pollError;
+                    }
                     case "ready" -> true;
                     case "isReady" -> connected;
                     case "connectionDelay" -> 0L;
