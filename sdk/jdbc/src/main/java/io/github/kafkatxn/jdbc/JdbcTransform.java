@@ -47,9 +47,12 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
          * Applies one record. Several records share a database transaction. After a rollback the processor calls this
          * method again, so it must keep no state outside the database.
          *
-         * @param connection the open transaction. If this method calls {@code commit}, {@code rollback},
-         *     {@code setReadOnly(true)}, {@code setTransactionIsolation}, {@code setSchema} or {@code setCatalog}, the
-         *     processor stops. Savepoints are allowed
+         * <p><strong>Run all queries on the given connection.</strong> Another connection does not see the changes of
+         * earlier records in this transaction, unless you use {@link JdbcTransform#withTransactionPerRecord()}.
+         *
+         * @param connection the open transaction. If this method calls {@code commit()}, {@code rollback()},
+         *     {@code setAutoCommit(true)}, {@code setReadOnly(true)}, {@code setTransactionIsolation},
+         *     {@code setSchema} or {@code setCatalog}, the processor stops. A rollback to a savepoint is allowed
          * @param record the input
          * @param outputs receives the output records, which are sent after the database has committed
          * @throws Exception if this attempt has failed; its changes are rolled back
