@@ -83,7 +83,7 @@ final class BufferedRecord {
         this.input = input;
     }
 
-    /** Sets the size of the outputs in the memory that the lane uses. */
+    /** Stores the size of this record's outputs, and updates the total of its partition. */
     void countOutputs(int bytes) {
         queue.outputBytes.addAndGet(bytes - outputBytes);
         outputBytes = bytes;

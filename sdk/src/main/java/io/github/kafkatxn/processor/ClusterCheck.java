@@ -192,7 +192,7 @@ final class ClusterCheck {
         if (matches) {
             LOG.warn(
                     "{}: the share group {} because of {}={} (see the guide share-groups.md)."
-                            + " A change does not affect records before the last processed record of a partition. Stop all instances,"
+                            + " Change it before the group processes records: stop all instances,"
                             + " run this command, and start them again: kafka-configs.sh"
                             + " --bootstrap-server HOST:PORT --alter --group {} --add-config {}={}",
                     settings.name,

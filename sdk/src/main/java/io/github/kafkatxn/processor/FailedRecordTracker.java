@@ -52,7 +52,7 @@ final class FailedRecordTracker {
     private int stoppedByOutage;
 
     /** The exceptions that the log has shown during the current outage. Two systems may be unavailable at once. */
-    private final Set<Class<?>> loggedOutages = new HashSet<>();
+    private final Set<List<Object>> loggedOutages = new HashSet<>();
 
     private long outageSince;
     private boolean closed;
@@ -301,7 +301,11 @@ final class FailedRecordTracker {
     }
 
     private synchronized void waitForEndOfOutage(BufferedRecord record, Throwable cause, Throwable thrown) {
-        if (loggedOutages.add(cause.getClass())) {
+        // An application uses OutageException for all systems, so only the line that throws it tells them apart.
+        Object system = cause instanceof OutageException
+                ? Stream.of(cause.getStackTrace()).findFirst()
+                : cause.getClass();
+        if (loggedOutages.add(List.of(system, record.queue.partition.topic()))) {
             String until = cause instanceof MissingTopicException ? "for at most one minute" : "until it succeeds";
             LOG.warn("{}: outage, {} cannot be processed now; trying again {}", lane, record, until, thrown);
         }

@@ -313,7 +313,8 @@ final class Lane {
                 if (Causes.find(e, Error.class::isInstance) != null) {
                     throw e;
                 }
-                String message = Causes.withRoot("Cannot create a consumer with these properties: " + e, e);
+                String message =
+                        Causes.withRoot("Cannot create the consumer. Correct its properties. Failure: " + e, e);
                 stop(StopReason.of(Kind.CONFIGURATION, message, e));
                 throw new InterruptedException("the processor stops");
             }

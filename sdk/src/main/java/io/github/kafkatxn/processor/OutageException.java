@@ -2,8 +2,8 @@ package io.github.kafkatxn.processor;
 
 /**
  * Thrown by a transform if another system does not work at the moment, for example after the HTTP status 503. The
- * record is not at fault, so it does not become a dead letter. The processor repeats it until it succeeds, at most for
- * {@link ProcessorBuilder#giveUpAfter}. In a consumer group, the other records of its partition wait too.
+ * record is not at fault, so it does not become a dead letter. The processor repeats the record until it succeeds, and
+ * stops after {@link ProcessorBuilder#giveUpAfter}. In a consumer group, the other records of its partition wait too.
  */
 public class OutageException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -18,7 +18,7 @@ public class OutageException extends RuntimeException {
     }
 
     /**
-     * Reports an outage that another exception has shown.
+     * Reports an outage with its cause.
      *
      * @param message what has failed; the log contains it
      * @param cause the exception behind it

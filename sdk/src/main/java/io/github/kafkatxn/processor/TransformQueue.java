@@ -169,7 +169,7 @@ final class TransformQueue {
      * Returns whether a worker must put its other records back before it has transformed all of them.
      *
      * @param queue their partition
-     * @param outputBytes the size of the partition's outputs when the worker has taken them
+     * @param outputBytes the size of the partition's outputs when the worker took the records
      * @param start when it has taken them, in {@link System#nanoTime()}
      * @param now the present time
      */

@@ -20,7 +20,7 @@ final class TransformWorker {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
 
     /** The lane warns about a transform that runs longer than this, and longer than a fifth of its timeout. */
-    private static final Duration SUSPICIOUS = Duration.ofSeconds(30);
+    private static final Duration MIN_TIME_BEFORE_WARNING = Duration.ofSeconds(30);
 
     /** A transform that still runs this long after it was interrupted will probably never return. */
     private static final Duration AFTER_INTERRUPT = Duration.ofSeconds(10);
@@ -296,7 +296,7 @@ final class TransformWorker {
         long startedAt = record.startedAt;
         Duration running = Duration.ofNanos(System.nanoTime() - startedAt - waitedForBroker);
         Duration limit = lane.settings.transformTimeout;
-        if (running.compareTo(SUSPICIOUS) > 0 && running.compareTo(limit.dividedBy(5)) > 0) {
+        if (running.compareTo(MIN_TIME_BEFORE_WARNING) > 0 && running.compareTo(limit.dividedBy(5)) > 0) {
             warnAboutSlowTransform(record, running);
         }
         if (seen != State.RUNNING && record.queue.route.databaseTransform() != null) {

@@ -51,7 +51,7 @@ final class CollectedBatch<K, V> implements TransactionPool.Batch<K, V> {
         if (Thread.currentThread() != owner) {
             throw new IllegalStateException("record for " + record.topic() + " not sent: thread "
                     + Thread.currentThread().getName() + " does not own this batch, thread " + owner.getName()
-                    + " does");
+                    + " does. Call send only on the thread that has called run()");
         }
         Headers headers = RecordData.copy(record.headers());
         byte[] key = serialize("key", keySerializer, record.topic(), headers, record.key());

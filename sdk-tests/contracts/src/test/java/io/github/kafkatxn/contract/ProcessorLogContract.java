@@ -4,6 +4,7 @@ import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.ProcessorListener;
@@ -152,6 +153,22 @@ abstract class ProcessorLogContract extends ProcessorContract {
 
             eventually("both warnings")
                     .untilAsserted(() -> assertThat(log.lines("outage, ")).hasSize(2));
+        }
+    }
+
+    @Test
+    void theOutagesOfTwoSystemsWithTheSameExceptionClassAreLogged() {
+        Topics topics = topics(2);
+        feedAll(topics, 1);
+        try (CapturedLog log = new CapturedLog()) {
+            start(withLongTimeouts(withDefaults(topics)).on(topics.input(), (record, outputs) -> {
+                if (record.partition() == 0) {
+                    throw new OutageException("bank");
+                }
+                throw new OutageException("shop");
+            }));
+
+            eventually("both warnings").until(() -> log.lines("outage, ").size() == 2);
         }
     }
 

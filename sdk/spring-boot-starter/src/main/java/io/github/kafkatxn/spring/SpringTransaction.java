@@ -147,9 +147,9 @@ final class SpringTransaction implements JdbcTransaction {
         requireOwnTransactionIfSuspended();
         if (status.isRollbackOnly() || holder.isRollbackOnly()) {
             throw new IllegalStateException("A @Transactional method has failed, and Spring has marked the transaction"
-                    + " as rollback-only, but the processor has not received the exception. If the method has a retry"
-                    + " annotation, remove it: the processor repeats the record. If your code catches the exception,"
-                    + " and the method throws it before it changes data, list it in noRollbackFor. If your"
+                    + " as rollback-only, but the processor has not received the exception. If your code catches the"
+                    + " exception, and the method throws it before it changes data, list it in noRollbackFor. If the method"
+                    + " has a retry annotation, remove it: the processor repeats the record. If your"
                     + " code calls setRollbackOnly(), remove that call, and check the record before you change data");
         }
     }
