@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.SpringBootConfiguration;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
@@ -14,10 +15,12 @@ import org.springframework.util.StringUtils;
  */
 final class GroupIds {
     private static final Logger LOG = LoggerFactory.getLogger(Processors.class);
+    private static final String STREAMS_ID = "spring.kafka.streams.application-id";
 
     private final @Nullable String applicationName;
     private final @Nullable String applicationClass;
     private final @Nullable Object listenerGroupId;
+    private final @Nullable String streamsGroupId;
 
     GroupIds(ApplicationContext context, ClientProperties clients) {
         String name = context.getEnvironment().getProperty("spring.application.name");
@@ -27,6 +30,9 @@ final class GroupIds {
         this.applicationClass =
                 type == null ? null : ClassUtils.getUserClass(type).getName();
         this.listenerGroupId = clients.listenerGroupId();
+        this.streamsGroupId = Binder.get(context.getEnvironment())
+                .bind(STREAMS_ID, String.class)
+                .orElse(null);
     }
 
     /** Does not guess between two group ids, because the wrong group would process all records a second time. */
@@ -36,12 +42,8 @@ final class GroupIds {
             throw new IllegalArgumentException("group-id is required, because spring.application.name is not set");
         }
         String id = application + "." + beanName;
-        if (listenerGroupId != null && !listenerGroupId.equals(id)) {
-            throw new IllegalArgumentException(
-                    "group-id is required, because spring.kafka.consumer.group-id is set. Set the group-id of the"
-                            + " processor to " + listenerGroupId
-                            + " if the processor replaces a listener of that group, otherwise to " + id);
-        }
+        requireNoOtherGroup(id, "spring.kafka.consumer.group-id", listenerGroupId, "a listener of that group");
+        requireNoOtherGroup(id, STREAMS_ID, streamsGroupId, "all of that Kafka Streams application");
         if (applicationName == null) {
             LOG.warn(
                     "{}: the processor uses the group {}, which is named after the application class."
@@ -54,5 +56,13 @@ final class GroupIds {
                     id);
         }
         return id;
+    }
+
+    private static void requireNoOtherGroup(String id, String property, @Nullable Object other, String member) {
+        if (other != null && !other.equals(id)) {
+            throw new IllegalArgumentException(
+                    "group-id is required, because " + property + " is set. Set the group-id" + " of the processor to "
+                            + other + " if the processor replaces " + member + ", otherwise to " + id);
+        }
     }
 }

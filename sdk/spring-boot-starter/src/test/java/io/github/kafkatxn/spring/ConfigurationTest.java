@@ -120,6 +120,11 @@ class ConfigurationTest {
     }
 
     @Test
+    void theIdOfAKafkaStreamsApplicationRequiresAnExplicitGroupId() {
+        assertFails(application(PAY).withPropertyValues("spring.kafka.streams.application-id=old"), "to old if");
+    }
+
+    @Test
     @WithKafka
     void withoutAnApplicationNameTheGroupIsNamedAfterTheApplicationClass(ReferenceCluster kafka) {
         var unnamed = application(kafka, PAY).withPropertyValues("spring.application.name=");

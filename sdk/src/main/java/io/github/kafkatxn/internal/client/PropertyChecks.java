@@ -70,14 +70,18 @@ public final class PropertyChecks {
         }
     }
 
-    /** {@return the Kafka property that differs from an unknown name only in case, separators and one typing error} */
+    /**
+     * {@return the Kafka property that differs from an unknown name only in case, separators and one typing error} Also
+     * ignores the prefixes of Kafka Streams, such as {@code consumer.}.
+     */
     static Optional<String> intendedName(String name) {
         Set<String> known = new TreeSet<>(ProducerConfig.configNames());
         known.addAll(ConsumerConfig.configNames());
+        String letters = letters(name.replaceFirst("^(main\\.consumer|consumer|producer)\\.", ""));
         return known.contains(name)
                 ? Optional.empty()
                 : known.stream()
-                        .filter(other -> isClose(letters(name), letters(other)))
+                        .filter(other -> isClose(letters, letters(other)))
                         .findFirst();
     }
 

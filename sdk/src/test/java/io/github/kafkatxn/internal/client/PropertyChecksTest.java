@@ -14,6 +14,7 @@ class PropertyChecksTest {
         "max.pol.records, max.poll.records",
         "MAX_POLL_RECORDS, max.poll.records",
         "max-poll-record, max.poll.records",
+        "consumer.auto.offset.reset, auto.offset.reset",
         "lingre.ms, linger.ms",
         "batch.sizes, batch.size",
         "security.protokol, security.protocol"
