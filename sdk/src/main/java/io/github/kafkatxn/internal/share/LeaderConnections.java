@@ -65,7 +65,10 @@ final class LeaderConnections {
      */
     Map<Node, LeaderConnection> connect(Collection<Node> nodes, Deadline deadline) {
         return runLocked(() -> {
-            pollSelector(Duration.ZERO); // Detects connections that were closed since the last call.
+            // A poll detects the connections that a broker has closed, and closes at most one idle connection.
+            do {
+                pollSelector(Duration.ZERO);
+            } while (!selector.disconnected().isEmpty());
             Map<Node, LeaderConnection> connections = new HashMap<>();
             nodes.forEach(node -> connections.put(node, connectionTo(node)));
             awaitResponses(connections.values(), deadline);
