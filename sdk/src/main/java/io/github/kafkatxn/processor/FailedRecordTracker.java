@@ -51,7 +51,10 @@ final class FailedRecordTracker {
     /** Number of records that wait because of an outage. */
     private int stoppedByOutage;
 
-    /** The exceptions that the log has shown during the current outage. Two systems may be unavailable at once. */
+    /**
+     * The systems and input topics that the log has named during the current outage. Two systems may be unavailable at
+     * once.
+     */
     private final Set<List<Object>> loggedOutages = new HashSet<>();
 
     private long outageSince;
@@ -301,9 +304,9 @@ final class FailedRecordTracker {
     }
 
     private synchronized void waitForEndOfOutage(BufferedRecord record, Throwable cause, Throwable thrown) {
-        // An application uses OutageException for all systems, so only the line that throws it tells them apart.
+        // An application uses OutageException for all systems, so only the code that throws it tells them apart.
         Object system = cause instanceof OutageException
-                ? Stream.of(cause.getStackTrace()).findFirst()
+                ? Stream.of(cause.getStackTrace()).limit(3).toList()
                 : cause.getClass();
         if (loggedOutages.add(List.of(system, record.queue.partition.topic()))) {
             String until = cause instanceof MissingTopicException ? "for at most one minute" : "until it succeeds";
@@ -356,7 +359,7 @@ final class FailedRecordTracker {
         }
     }
 
-    private boolean isOutage(Throwable exception) {
+    boolean isOutage(Throwable exception) {
         return exception instanceof MissingTopicException
                 || exception instanceof NoAnswerException
                 || exception instanceof OutageException

@@ -124,7 +124,14 @@ final class OutputTopics implements AutoCloseable {
                                             && known.partitionsForTopic(name).equals(partitions)
                                     ? known
                                     : cluster(partitions));
-                    chosen = partitioner.partition(topic, key, keyBytes, value, valueBytes, cluster);
+                    try {
+                        chosen = partitioner.partition(topic, key, keyBytes, value, valueBytes, cluster);
+                    } catch (RuntimeException e) {
+                        // Many partitioners divide by the number of available partitions.
+                        throw cluster.availablePartitionsForTopic(topic).isEmpty()
+                                ? new OutageException("No partition of the output topic " + topic + " has a leader", e)
+                                : e;
+                    }
                 }
             }
             if (chosen != null) {

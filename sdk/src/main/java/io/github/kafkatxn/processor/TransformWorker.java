@@ -1,8 +1,7 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.serde.TopicSerdes;
-import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
-import io.github.kafkatxn.processor.OutputTopics.NoAnswerException;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -199,7 +198,7 @@ final class TransformWorker {
         if (missing instanceof Error error) {
             throw error;
         }
-        if (thrown == null || missing instanceof NoAnswerException || missing instanceof MissingTopicException) {
+        if (thrown == null || (missing != null && Causes.find(missing, failures::isOutage) != null)) {
             // The transform may have thrown another exception after send had failed.
             thrown = (Exception) missing;
         }

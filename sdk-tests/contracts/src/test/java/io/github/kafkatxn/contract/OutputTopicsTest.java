@@ -11,17 +11,23 @@ import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.Topic;
+import java.net.ConnectException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TransactionDescription;
+import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.serialization.Serializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -131,6 +137,37 @@ class OutputTopicsTest {
         }
 
         assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("text");
+    }
+
+    @Test
+    void anOutageOfASerializerCountsEvenIfTheTransformThrowsAnotherException(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1", "dead:1");
+        kafka.produce("in", null, "a");
+        AtomicBoolean away = new AtomicBoolean(true);
+        Serializer<String> registered = (topic, value) -> {
+            if (away.getAndSet(false)) {
+                throw new SerializationException("no schema", new ConnectException("Connection refused"));
+            }
+            return value.getBytes(StandardCharsets.UTF_8);
+        };
+        var out = Topic.of("out", Serdes::String, () -> Serdes.serdeFrom(registered, new StringDeserializer()));
+
+        try (var processor = builder(kafka)
+                .deadLetterTopic("dead")
+                .maxAttempts(1)
+                .on(IN, (input, outputs) -> {
+                    try {
+                        outputs.send(out, null, input.value());
+                    } catch (RuntimeException e) {
+                        throw new IllegalStateException("cannot publish: " + e.getMessage());
+                    }
+                })
+                .build()) {
+            processor.start();
+            kafka.awaitLagZero("g");
+        }
+
+        assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("a");
     }
 
     private static ProcessorBuilder<ExactlyOnceProcessor> builder(ReferenceCluster kafka) {

@@ -33,6 +33,8 @@ public final class OutageExceptions {
      * not always have a cause. Their subclasses count too.
      */
     private static final Set<String> OTHER_LIBRARIES = Set.of(
+            // A serializer of a processor may also serve a producer.
+            "io.github.kafkatxn.processor.OutageException",
             "io.netty.handler.timeout.ReadTimeoutException",
             "io.netty.handler.timeout.WriteTimeoutException",
             "io.netty.channel.unix.Errors$NativeIoException",
