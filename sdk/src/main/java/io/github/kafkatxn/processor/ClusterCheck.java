@@ -192,7 +192,7 @@ final class ClusterCheck {
         if (matches) {
             LOG.warn(
                     "{}: the share group {} because of {}={} (see the guide share-groups.md)."
-                            + " Change it before the group processes records: stop all instances,"
+                            + " To change it for future records, stop all instances,"
                             + " run this command, and start them again: kafka-configs.sh"
                             + " --bootstrap-server HOST:PORT --alter --group {} --add-config {}={}",
                     settings.name,

@@ -48,7 +48,7 @@ public interface ProcessorListener {
 
     /**
      * The processor begins to stop. The thread that has caused the stop calls this method once, even if a transform
-     * never ends.
+     * never ends. Call {@code System.exit} only on a new thread, because the shutdown waits for this method.
      *
      * @param reason why it stops
      */

@@ -150,7 +150,8 @@ final class StartOffsets {
         } else {
             LOG.warn(
                     "{}: offset {} of {} no longer exists; continuing at offset {}. Records may be "
-                            + "missing. If retention has deleted them, increase retention.ms or retention.bytes of the topic",
+                            + "missing. If retention has deleted them, increase retention.ms or retention.bytes of the topic."
+                            + " Unless auto.offset.reset is earliest, the processor also skips records that still exist",
                     lane,
                     search.before,
                     partition,

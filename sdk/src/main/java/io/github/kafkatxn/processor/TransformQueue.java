@@ -170,7 +170,7 @@ final class TransformQueue {
      *
      * @param queue their partition
      * @param outputBytes the size of the partition's outputs when the worker took the records
-     * @param start when it has taken them, in {@link System#nanoTime()}
+     * @param start when the worker took the records, in {@link System#nanoTime()}
      * @param now the present time
      */
     boolean mustPutBack(PartitionQueue queue, long outputBytes, long start, long now) {

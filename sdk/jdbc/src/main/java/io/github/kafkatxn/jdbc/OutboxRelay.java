@@ -248,7 +248,7 @@ final class OutboxRelay {
                                     ? adviceForRow(
                                             error,
                                             records.values().iterator().next().topic())
-                                    : " The next attempt starts with a single row, and names the row that fails."),
+                                    : " The relay retries with smaller batches. If one row fails, a later message names it."),
                     error.cause());
         }
         return position.get().offset();
