@@ -363,8 +363,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         addPartitions(partitions, Map.of());
         partitions.removeIf(partition ->
                 ids.getOrDefault(partition.topic(), Optional.empty()).isEmpty());
-        Map<TopicPartition, OffsetAndMetadata> committed =
-                partitions.isEmpty() ? Map.of() : consumer.committed(partitions, CALL_TIMEOUT);
+        Map<TopicPartition, OffsetAndMetadata> committed = committedOffsets(partitions, ids);
         for (PartitionQueue old : outdated) {
             TopicPartition partition = old.partition;
             PartitionQueue queue = queues.get(partition);
@@ -381,6 +380,19 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
                 }
             }
         }
+    }
+
+    private Map<TopicPartition, OffsetAndMetadata> committedOffsets(
+            Set<TopicPartition> partitions, Map<String, Optional<Uuid>> ids) {
+        boolean recreated = partitions.stream()
+                .map(TopicPartition::topic)
+                .anyMatch(topic -> ids.getOrDefault(topic, Optional.empty())
+                        .filter(id -> lane.cluster.hasSeenOlderTopic(topic, id))
+                        .isPresent());
+        if (recreated) {
+            return RecreatedTopicDetector.offsetsOfNewTopics(settings, partitions);
+        }
+        return partitions.isEmpty() ? Map.of() : consumer.committed(partitions, CALL_TIMEOUT);
     }
 
     private Reason reasonWithoutOffset(TopicPartition partition, Uuid id) {

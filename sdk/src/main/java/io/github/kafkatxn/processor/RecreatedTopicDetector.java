@@ -1,13 +1,21 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.internal.client.Bootstrap;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
  * Recognises that an input topic was deleted and created again. Its old offsets then point to records of the new topic
@@ -20,6 +28,7 @@ final class RecreatedTopicDetector {
     private static final Duration PROPAGATION = Duration.ofSeconds(2);
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
 
     private final AdminQueries cluster;
     private final StopSignal stop;
@@ -78,6 +87,34 @@ final class RecreatedTopicDetector {
         ids.forEach((topic, id) ->
                 id.filter(now -> differsFromLastCommit(topic, now)).ifPresent(now -> changed.put(topic, now)));
         return changed;
+    }
+
+    /**
+     * Fetches the group's offsets for topics that were created again. A broker keeps an offset of the old topic if its
+     * commit overlaps the deletion, and omits that offset only from the response to a request with topic ids. Only a
+     * consumer with {@code group.protocol=consumer} sends such a request. This one does not join the group.
+     *
+     * @return the offset of each partition, or null for a partition without one
+     */
+    static Map<TopicPartition, OffsetAndMetadata> offsetsOfNewTopics(
+            Settings settings, Set<TopicPartition> partitions) {
+        Map<String, Object> properties = Bootstrap.connectionProperties(settings.consumerProperties);
+        properties.remove(ConsumerConfig.CLIENT_ID_CONFIG);
+        properties.put(ConsumerConfig.GROUP_ID_CONFIG, settings.groupId);
+        properties.put(ConsumerConfig.GROUP_PROTOCOL_CONFIG, "consumer");
+        properties.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
+        properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
+        var consumer = Bootstrap.create(
+                properties,
+                () -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+        try {
+            consumer.assign(partitions);
+            // This call waits for the metadata. Without it, the consumer would use the names of the topics.
+            consumer.beginningOffsets(partitions, CALL_TIMEOUT);
+            return consumer.committed(partitions, CALL_TIMEOUT);
+        } finally {
+            consumer.close(CloseOptions.timeout(Duration.ZERO));
+        }
     }
 
     /** {@return whether two ids are of different topics; a cluster without topic ids reports zero} */

@@ -56,6 +56,46 @@ class RecreatedInputTopicTest {
         OnTransactionVersion2() {
             super(2);
         }
+
+        /** Apache Kafka checks the topic id first, and stores the offset after it has verified the transaction. */
+        @Test
+        void anOffsetThatSurvivesTheDeletionDoesNotApplyToTheNewTopic() {
+            Topics topics = topics(1);
+            ExactlyOnceProcessor processor = start(withLongTimeouts(settings(topics, Protocol.CLASSIC))
+                    .consumerProperty("client.id", "reader")
+                    .on(topics.input(), topics.copy()));
+            probe().awaitCommittedOffset(topics.group(), topics.partition(0), 0);
+            FaultRule verification = target.cluster()
+                    .faults()
+                    .on(ApiKey.ADD_PARTITIONS_TO_TXN)
+                    .topic("__consumer_offsets")
+                    .hold();
+            feed(topics, 0, 1);
+            verification.awaitHit();
+            // A rebalance would abort the commit.
+            FaultRule metadata = target.cluster()
+                    .faults()
+                    .on(ApiKey.METADATA)
+                    .clientId("reader")
+                    .everyTime()
+                    .hold();
+            probe().deleteTopic(topics.in());
+            eventually("the deletion of the offset")
+                    .until(() -> probe().committedOffset(topics.group(), topics.partition(0))
+                            .isEmpty());
+            verification.release();
+            probe().awaitCommittedOffset(topics.group(), topics.partition(0), 1);
+            metadata.remove();
+            eventually("the rebalance").until(() -> processor.positions().isEmpty());
+
+            FaultRule fetches =
+                    target.cluster().faults().on(ApiKey.FETCH).everyTime().hold();
+            createInputAgain(topics);
+            fetches.remove();
+
+            probe().awaitCommittedOffset(topics.group(), topics.partition(0), 15);
+            assertThat(probe().committedValues(topics.out())).containsExactlyElementsOf(topics.fed());
+        }
     }
 
     abstract static class OnReferenceCluster extends ProcessorContract {
