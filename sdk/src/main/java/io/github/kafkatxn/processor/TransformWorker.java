@@ -2,6 +2,8 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.serde.TopicSerdes;
+import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
+import io.github.kafkatxn.processor.OutputTopics.NoAnswerException;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -198,7 +200,7 @@ final class TransformWorker {
         if (missing instanceof Error error) {
             throw error;
         }
-        if (thrown == null || (missing != null && Causes.find(missing, failures::isOutage) != null)) {
+        if (thrown == null || (missing != null && takesPrecedence(missing, thrown))) {
             // The transform may have thrown another exception after send had failed.
             thrown = (Exception) missing;
         }
@@ -216,6 +218,18 @@ final class TransformWorker {
             thrown = awaitBroker(() -> lane.topicLimits.violation(last, outputs.records()));
         }
         return new Attempt(outputs, thrown, unreadable, end != State.NOT_NEEDED);
+    }
+
+    /**
+     * {@return whether the failure of send counts, instead of the exception that the transform has thrown afterwards}
+     */
+    private boolean takesPrecedence(Throwable ofSend, Exception thrown) {
+        // Only the application can know whether a record has caused the outage of a serializer.
+        boolean rejected = Causes.find(thrown, RejectedRecordException.class::isInstance) != null;
+        return ofSend instanceof NoAnswerException
+                || ofSend instanceof MissingTopicException
+                || ofSend instanceof OutageException
+                || (!rejected && Causes.find(ofSend, failures::isOutage) != null);
     }
 
     private boolean failed(
@@ -324,8 +338,8 @@ final class TransformWorker {
             Exception where = new Exception("the stack trace of the transform");
             where.setStackTrace(Objects.requireNonNull(thread).getStackTrace());
             LOG.warn(
-                    "{}: the transform for {} has run for {} s. After transformTimeout={}, its attempt fails."
-                            + " If it waits for another system, give the client of that system a shorter timeout",
+                    "{}: the transform for {} has run for {} s (transformTimeout={}). The stack trace shows where it"
+                            + " waits. If it waits for another system, give the client of that system a shorter timeout",
                     lane,
                     record,
                     running.toSeconds(),

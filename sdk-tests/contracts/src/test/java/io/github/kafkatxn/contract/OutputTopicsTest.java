@@ -10,6 +10,7 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
+import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.Topic;
 import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
@@ -30,6 +31,8 @@ import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The configuration of an output topic is unusual, or changes while a processor runs. */
 @WithKafka
@@ -139,8 +142,10 @@ class OutputTopicsTest {
         assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("text");
     }
 
-    @Test
-    void anOutageOfASerializerCountsEvenIfTheTransformThrowsAnotherException(ReferenceCluster kafka) {
+    @ParameterizedTest
+    @CsvSource({"false, out", "true, dead"})
+    void anOutageOfASerializerCountsUnlessTheTransformRejectsTheRecord(
+            boolean rejects, String topicOfRecord, ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1", "dead:1");
         kafka.produce("in", null, "a");
         AtomicBoolean away = new AtomicBoolean(true);
@@ -159,7 +164,9 @@ class OutputTopicsTest {
                     try {
                         outputs.send(out, null, input.value());
                     } catch (RuntimeException e) {
-                        throw new IllegalStateException("cannot publish: " + e.getMessage());
+                        throw rejects
+                                ? new RejectedRecordException("too slow")
+                                : new IllegalStateException("cannot publish");
                     }
                 })
                 .build()) {
@@ -167,7 +174,7 @@ class OutputTopicsTest {
             kafka.awaitLagZero("g");
         }
 
-        assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("a");
+        assertThat(kafka.records(topicOfRecord)).extracting(TopicRecord::value).containsExactly("a");
     }
 
     private static ProcessorBuilder<ExactlyOnceProcessor> builder(ReferenceCluster kafka) {
