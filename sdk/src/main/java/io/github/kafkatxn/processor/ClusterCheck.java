@@ -192,7 +192,7 @@ final class ClusterCheck {
         if (matches) {
             LOG.warn(
                     "{}: the share group {} because of {}={} (see the guide share-groups.md)."
-                            + " To change it for future records, stop all instances,"
+                            + " To change this setting, stop all instances,"
                             + " run this command, and start them again: kafka-configs.sh"
                             + " --bootstrap-server HOST:PORT --alter --group {} --add-config {}={}",
                     settings.name,

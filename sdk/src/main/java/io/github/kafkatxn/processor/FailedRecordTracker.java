@@ -351,10 +351,12 @@ final class FailedRecordTracker {
         if (stoppedByOutage == 0) {
             loggedOutages.clear();
             Duration duration = Duration.ofNanos(System.nanoTime() - outageSince);
-            LOG.info(
-                    "{}: no record waits for the end of the outage any more; it started {} ms ago",
-                    lane,
-                    duration.toMillis());
+            if (!lane.isStopping()) {
+                LOG.info(
+                        "{}: no record waits for the end of the outage any more; it started {} ms ago",
+                        lane,
+                        duration.toMillis());
+            }
             lane.notifyListeners(listener -> listener.onOutageEnded(lane.number, duration));
         }
     }

@@ -273,7 +273,7 @@ final class Settings {
                     ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(2L << 20, Math.min(8L << 20, shareOfHeap)));
         }
         properties.putIfAbsent(ProducerConfig.SEND_BUFFER_CONFIG, -1);
-        // Timeouts calculates the delivery timeout from this value.
+        // Set linger.ms first, because addShortTransactionTimeout reads it.
         properties.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, 5);
         properties.putIfAbsent(ProducerConfig.BATCH_SIZE_CONFIG, 131_072);
         Timeouts.addShortTransactionTimeout(properties);

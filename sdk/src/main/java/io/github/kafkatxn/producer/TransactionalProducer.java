@@ -281,8 +281,8 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
      * If the broker does not answer in time, this method stops waiting. The broker then aborts an open transaction
      * after the transaction timeout, or when a producer with the same transactional id is initialised.
      *
-     * <p>This method does not end a loop on another thread, because {@link #recreate()} still works. Set the stop flag
-     * of that loop first.
+     * <p>Another thread can still call {@link #recreate()} on a closed producer, and receives a working one. So stop
+     * the threads that use this producer before you close it.
      *
      * @param timeout how long this call may take, at least 1 ms
      * @return how long it took; a failure if it took longer than the timeout, for example because a callback blocks

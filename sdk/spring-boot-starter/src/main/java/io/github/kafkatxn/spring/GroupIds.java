@@ -1,5 +1,6 @@
 package io.github.kafkatxn.spring;
 
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,8 +31,11 @@ final class GroupIds {
         this.applicationClass =
                 type == null ? null : ClassUtils.getUserClass(type).getName();
         this.listenerGroupId = clients.listenerGroupId();
-        this.streamsGroupId = Binder.get(context.getEnvironment())
-                .bind(STREAMS_ID, String.class)
+        Binder binder = Binder.get(context.getEnvironment());
+        this.streamsGroupId = Stream.of("spring.kafka.streams.properties.application.id", STREAMS_ID)
+                .map(property -> binder.bind(property, String.class).orElse(""))
+                .filter(StringUtils::hasText)
+                .findFirst()
                 .orElse(null);
     }
 
@@ -62,7 +66,8 @@ final class GroupIds {
         if (other != null && !other.equals(id)) {
             throw new IllegalArgumentException(
                     "group-id is required, because " + property + " is set. Set the group-id" + " of the processor to "
-                            + other + " if the processor replaces " + member + ", otherwise to " + id);
+                            + other + " if the processor replaces " + member + ", otherwise to " + id
+                            + ". A new group processes all records again, unless you first give it offsets with kafka-consumer-groups.sh");
         }
     }
 }

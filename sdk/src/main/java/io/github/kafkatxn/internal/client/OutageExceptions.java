@@ -33,7 +33,7 @@ public final class OutageExceptions {
      * not always have a cause. Their subclasses count too.
      */
     private static final Set<String> OTHER_LIBRARIES = Set.of(
-            // A serializer of a processor may also serve a producer.
+            // A serializer can throw this exception in a TransactionalProducer or a pool, too.
             "io.github.kafkatxn.processor.OutageException",
             "io.netty.handler.timeout.ReadTimeoutException",
             "io.netty.handler.timeout.WriteTimeoutException",
