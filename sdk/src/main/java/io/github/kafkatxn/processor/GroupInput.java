@@ -95,7 +95,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         this.settings = lane.settings;
         this.commits = lane.commits;
         this.startOffsets = new StartOffsets(lane);
-        this.detector = new RecreatedTopicDetector(lane.cluster, lane.stop);
+        this.detector = new RecreatedTopicDetector(settings, lane.cluster, lane.stop);
         this.fencings = new FencingCounter(lane.number);
         this.lag = new GroupLag(lane);
         this.idlePositions = new IdlePositions(lane);
@@ -345,7 +345,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         try {
             restart(withOtherTopicId(queues.values(), ids), ids);
         } catch (TimeoutException e) {
-            LOG.warn("{}: could not fetch the committed offsets of {}; trying again", lane, topics);
+            LOG.warn("{}: could not fetch the committed offsets of {}; trying again: {}", lane, topics, e.getMessage());
         }
         long end = System.nanoTime();
         boolean waited = end - start > SHORT_TIMEOUT.toNanos() / 2;
@@ -363,7 +363,9 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         addPartitions(partitions, Map.of());
         partitions.removeIf(partition ->
                 ids.getOrDefault(partition.topic(), Optional.empty()).isEmpty());
-        Map<TopicPartition, OffsetAndMetadata> committed = committedOffsets(partitions, ids);
+        Map<TopicPartition, OffsetAndMetadata> committed = partitions.isEmpty()
+                ? Map.of()
+                : detector.withoutOldOffsets(consumer.committed(partitions, CALL_TIMEOUT), ids);
         for (PartitionQueue old : outdated) {
             TopicPartition partition = old.partition;
             PartitionQueue queue = queues.get(partition);
@@ -380,19 +382,6 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
                 }
             }
         }
-    }
-
-    private Map<TopicPartition, OffsetAndMetadata> committedOffsets(
-            Set<TopicPartition> partitions, Map<String, Optional<Uuid>> ids) {
-        boolean recreated = partitions.stream()
-                .map(TopicPartition::topic)
-                .anyMatch(topic -> ids.getOrDefault(topic, Optional.empty())
-                        .filter(id -> lane.cluster.hasSeenOlderTopic(topic, id))
-                        .isPresent());
-        if (recreated) {
-            return RecreatedTopicDetector.offsetsOfNewTopics(settings, partitions);
-        }
-        return partitions.isEmpty() ? Map.of() : consumer.committed(partitions, CALL_TIMEOUT);
     }
 
     private Reason reasonWithoutOffset(TopicPartition partition, Uuid id) {
@@ -593,6 +582,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     @Override
     public void wakeup() {
         consumer.wakeup();
+        detector.wakeup();
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.github.kafkatxn.internal.client.Bootstrap;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -13,9 +14,12 @@ import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Recognises that an input topic was deleted and created again. Its old offsets then point to records of the new topic
@@ -28,15 +32,19 @@ final class RecreatedTopicDetector {
     private static final Duration PROPAGATION = Duration.ofSeconds(2);
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
-    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
+    private final Settings settings;
     private final AdminQueries cluster;
     private final StopSignal stop;
 
     /** The id with which this lane has last committed offsets of each topic. */
     private final Map<String, Uuid> committed = new ConcurrentHashMap<>();
 
-    RecreatedTopicDetector(AdminQueries cluster, StopSignal stop) {
+    private volatile @Nullable KafkaConsumer<?, ?> waiting;
+
+    RecreatedTopicDetector(Settings settings, AdminQueries cluster, StopSignal stop) {
+        this.settings = settings;
         this.cluster = cluster;
         this.stop = stop;
     }
@@ -90,14 +98,28 @@ final class RecreatedTopicDetector {
     }
 
     /**
-     * Fetches the group's offsets for topics that were created again. A broker keeps an offset of the old topic if its
-     * commit overlaps the deletion, and omits that offset only from the response to a request with topic ids. Only a
-     * consumer with {@code group.protocol=consumer} sends such a request. This one does not join the group.
+     * Replaces the offsets that may belong to a deleted topic. A broker keeps such an offset if its commit overlaps the
+     * deletion, and omits it only from the response to a request with topic ids.
      *
-     * @return the offset of each partition, or null for a partition without one
+     * @param offsets the offsets of the group, fetched by topic name; null for a partition without one
+     * @param ids the current topic ids
+     * @return the offsets of the current topics; null for a partition without one
      */
-    static Map<TopicPartition, OffsetAndMetadata> offsetsOfNewTopics(
-            Settings settings, Set<TopicPartition> partitions) {
+    Map<TopicPartition, OffsetAndMetadata> withoutOldOffsets(
+            Map<TopicPartition, OffsetAndMetadata> offsets, Map<String, Optional<Uuid>> ids) {
+        Set<String> recreated = changed(ids).keySet();
+        Set<TopicPartition> doubtful = new HashSet<>(offsets.keySet());
+        doubtful.removeIf(partition -> offsets.get(partition) == null || !recreated.contains(partition.topic()));
+        Map<TopicPartition, OffsetAndMetadata> current = new HashMap<>(offsets);
+        if (!doubtful.isEmpty()) {
+            current.keySet().removeAll(doubtful);
+            current.putAll(offsetsByTopicId(doubtful));
+        }
+        return current;
+    }
+
+    /** Only a consumer with {@code group.protocol=consumer} sends topic ids. It does not join the group here. */
+    private Map<TopicPartition, OffsetAndMetadata> offsetsByTopicId(Set<TopicPartition> partitions) {
         Map<String, Object> properties = Bootstrap.connectionProperties(settings.consumerProperties);
         properties.remove(ConsumerConfig.CLIENT_ID_CONFIG);
         properties.put(ConsumerConfig.GROUP_ID_CONFIG, settings.groupId);
@@ -107,13 +129,30 @@ final class RecreatedTopicDetector {
         var consumer = Bootstrap.create(
                 properties,
                 () -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+        waiting = consumer;
         try {
             consumer.assign(partitions);
-            // This call waits for the metadata. Without it, the consumer would use the names of the topics.
-            consumer.beginningOffsets(partitions, CALL_TIMEOUT);
+            for (String topic :
+                    partitions.stream().map(TopicPartition::topic).distinct().toList()) {
+                PartitionInfo available = consumer.partitionsFor(topic, CALL_TIMEOUT).stream()
+                        .filter(info -> info.leader() != null && !info.leader().isEmpty())
+                        .findFirst()
+                        .orElseThrow(() -> new TimeoutException("no partition of " + topic + " has a leader"));
+                // Only after this call does the consumer know the topic id.
+                consumer.beginningOffsets(Set.of(new TopicPartition(topic, available.partition())), CALL_TIMEOUT);
+            }
             return consumer.committed(partitions, CALL_TIMEOUT);
         } finally {
+            waiting = null;
             consumer.close(CloseOptions.timeout(Duration.ZERO));
+        }
+    }
+
+    /** Ends a wait of {@link #withoutOldOffsets} with a {@code WakeupException}. */
+    void wakeup() {
+        KafkaConsumer<?, ?> consumer = waiting;
+        if (consumer != null) {
+            consumer.wakeup();
         }
     }
 
