@@ -224,7 +224,7 @@ final class TransformWorker {
      * {@return whether the failure of send counts, instead of the exception that the transform has thrown afterwards}
      */
     private boolean takesPrecedence(Throwable ofSend, Exception thrown) {
-        // Only the application can know whether a record has caused the outage of a serializer.
+        // If a serializer times out, only the transform can know whether the record is the cause.
         boolean rejected = Causes.find(thrown, RejectedRecordException.class::isInstance) != null;
         return ofSend instanceof NoAnswerException
                 || ofSend instanceof MissingTopicException

@@ -16,7 +16,6 @@ import org.springframework.util.StringUtils;
  */
 final class GroupIds {
     private static final Logger LOG = LoggerFactory.getLogger(Processors.class);
-    private static final String STREAMS_ID = "spring.kafka.streams.application-id";
 
     private final @Nullable String applicationName;
     private final @Nullable String applicationClass;
@@ -32,7 +31,8 @@ final class GroupIds {
                 type == null ? null : ClassUtils.getUserClass(type).getName();
         this.listenerGroupId = clients.listenerGroupId();
         Binder binder = Binder.get(context.getEnvironment());
-        this.streamsGroupId = Stream.of("spring.kafka.streams.properties.application.id", STREAMS_ID)
+        this.streamsGroupId = Stream.of(
+                        "spring.kafka.streams.properties.application.id", "spring.kafka.streams.application-id")
                 .map(property -> binder.bind(property, String.class).orElse(""))
                 .filter(StringUtils::hasText)
                 .findFirst()
@@ -47,7 +47,11 @@ final class GroupIds {
         }
         String id = application + "." + beanName;
         requireNoOtherGroup(id, "spring.kafka.consumer.group-id", listenerGroupId, "a listener of that group");
-        requireNoOtherGroup(id, STREAMS_ID, streamsGroupId, "all of that Kafka Streams application");
+        requireNoOtherGroup(
+                id,
+                "the application id of spring.kafka.streams",
+                streamsGroupId,
+                "all of that Kafka Streams application");
         if (applicationName == null) {
             LOG.warn(
                     "{}: the processor uses the group {}, which is named after the application class."
@@ -67,7 +71,8 @@ final class GroupIds {
             throw new IllegalArgumentException(
                     "group-id is required, because " + property + " is set. Set the group-id" + " of the processor to "
                             + other + " if the processor replaces " + member + ", otherwise to " + id
-                            + ". A new group processes all records again, unless you first give it offsets with kafka-consumer-groups.sh");
+                            + ". A new group has no offsets, so it processes all old records, or skips them if its offset reset"
+                            + " is latest");
         }
     }
 }
