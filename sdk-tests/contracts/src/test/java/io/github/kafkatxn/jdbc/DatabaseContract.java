@@ -282,13 +282,7 @@ abstract class DatabaseContract {
         Topic<String, String> compacted = shop.topic("compacted");
         shop.create(compacted, 1, Map.of("cleanup.policy", "compact"));
         Outbox outbox = shop.outbox(shop.database);
-        try (Connection connection = shop.pool.getConnection()) {
-            connection.setAutoCommit(false);
-            for (String value : List.of("a", "b", "keyless", "c")) {
-                outbox.send(connection, compacted, value.equals("keyless") ? null : value, value);
-            }
-            connection.commit();
-        }
+        shop.send(outbox, compacted, List.of("a", "b", "keyless", "c"), List.of("a", "b", "c"));
         Shop.await(() -> outbox.failure().toString().contains("the row with id 3 "));
         shop.execute("DELETE FROM #outbox WHERE id = 3");
         assertThat(shop.valuesUntil(compacted, "c")).containsExactly("a", "b", "c");

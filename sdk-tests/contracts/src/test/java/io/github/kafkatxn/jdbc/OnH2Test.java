@@ -269,13 +269,7 @@ class OnH2Test extends DatabaseContract {
         Topic<String, String> small = shop.topic("small");
         shop.create(small, 1, Map.of("max.message.bytes", "20000"));
         Outbox outbox = shop.outbox(shop.database);
-        try (Connection connection = shop.pool.getConnection()) {
-            connection.setAutoCommit(false);
-            for (String value : List.of("a", "b", "c", "d", "x".repeat(30_000), "e", "f")) {
-                outbox.send(connection, small, null, value);
-            }
-            connection.commit();
-        }
+        shop.send(outbox, small, List.of("a", "b", "c", "d", "x".repeat(30_000), "e", "f"), List.of());
 
         Throwable first = await().atMost(Shop.TIMEOUT)
                 .until(outbox::failure, Optional::isPresent)

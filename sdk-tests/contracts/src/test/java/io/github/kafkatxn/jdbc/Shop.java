@@ -123,10 +123,15 @@ final class Shop implements AutoCloseable {
 
     /** Sends payments in one database transaction. */
     void send(Outbox outbox, List<String> values) throws SQLException {
+        send(outbox, payments, values, values);
+    }
+
+    /** Sends the values in one transaction. The values in {@code keyed} are also their keys; the others have none. */
+    void send(Outbox outbox, Topic<String, String> topic, List<String> values, List<String> keyed) throws SQLException {
         try (Connection connection = pool.getConnection()) {
             connection.setAutoCommit(false);
             for (String value : values) {
-                outbox.send(connection, payments, value, value);
+                outbox.send(connection, topic, keyed.contains(value) ? value : null, value);
             }
             connection.commit();
         }
