@@ -50,7 +50,7 @@ final class AdminQueries implements AutoCloseable {
     private final Settings settings;
     private final StopSignal stop;
 
-    /** The first id that {@link #topicIds} has returned for each topic. */
+    /** The first id that a broker has returned for each topic. */
     private final Map<String, Uuid> firstIds = new ConcurrentHashMap<>();
 
     private @Nullable Admin admin;
@@ -66,7 +66,7 @@ final class AdminQueries implements AutoCloseable {
     String missingTopic(Collection<String> topics) {
         for (String topic : topics) {
             try {
-                if (topicId(describe(Set.of(topic)).get(topic), System.nanoTime(), LIMIT)
+                if (topicId(topic, describe(Set.of(topic)).get(topic), System.nanoTime(), LIMIT)
                         .isEmpty()) {
                     return topic;
                 }
@@ -91,9 +91,7 @@ final class AdminQueries implements AutoCloseable {
         long start = System.nanoTime();
         describe(topics).forEach((topic, answer) -> {
             try {
-                Optional<Uuid> id = topicId(answer, start, limit);
-                id.ifPresent(present -> firstIds.putIfAbsent(topic, present));
-                ids.put(topic, id);
+                ids.put(topic, topicId(topic, answer, start, limit));
             } catch (KafkaException e) {
                 LOG.warn("{}: could not describe the topic {}; trying again: {}", settings.name, topic, e.getMessage());
             }
@@ -101,7 +99,7 @@ final class AdminQueries implements AutoCloseable {
         return ids;
     }
 
-    /** {@return whether a lane of this processor has seen an older topic with the same name} */
+    /** {@return whether this processor has seen an older topic with the same name} */
     boolean hasSeenOlderTopic(String topic, Uuid id) {
         return RecreatedTopicDetector.isOther(firstIds.getOrDefault(topic, id), id);
     }
@@ -117,11 +115,15 @@ final class AdminQueries implements AutoCloseable {
         return client().describeTopics(topics).topicNameValues();
     }
 
-    private Optional<Uuid> topicId(@Nullable KafkaFuture<TopicDescription> answer, long start, Duration limit) {
+    private Optional<Uuid> topicId(
+            String topic, @Nullable KafkaFuture<TopicDescription> answer, long start, Duration limit) {
+        if (answer == null) {
+            return Optional.empty();
+        }
         try {
-            return answer == null
-                    ? Optional.empty()
-                    : Optional.of(get(answer, start, limit).topicId());
+            Uuid id = get(answer, start, limit).topicId();
+            firstIds.putIfAbsent(topic, id);
+            return Optional.of(id);
         } catch (UnknownTopicOrPartitionException e) {
             return Optional.empty();
         }

@@ -241,8 +241,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         // The topic may have been created again. restartRecreatedTopics() then checks its id and chooses the position.
         ids.values().removeIf(id -> id.isEmpty());
         ids.entrySet()
-                .removeIf(id -> detector.differsFromLastCommit(
-                        id.getKey(), id.getValue().orElseThrow()));
+                .removeIf(id -> detector.isRecreated(id.getKey(), id.getValue().orElseThrow()));
         // With two ids for one topic, a transaction could commit an old position to the new topic.
         withOtherTopicId(queues.values(), ids).forEach(queue -> ids.remove(queue.partition.topic()));
         addPartitions(partitions, ids);

@@ -56,15 +56,18 @@ final class RecreatedTopicDetector {
         }
     }
 
-    /** {@return whether the last commit of this lane was for another topic with the same name} */
-    boolean differsFromLastCommit(String topic, Uuid id) {
+    /**
+     * {@return whether the offsets of the group may belong to an older topic with the same name} That is so if the
+     * processor has seen such a topic, until this lane has committed an offset of the new one.
+     */
+    boolean isRecreated(String topic, Uuid id) {
         Uuid before = committed.get(topic);
-        return before != null && isOther(before, id);
+        return before == null ? cluster.hasSeenOlderTopic(topic, id) : isOther(before, id);
     }
 
     /**
-     * Fetches the ids of topics. If an id differs from the one for which this lane has committed offsets, the broker
-     * may have old metadata. The new id then counts only if the brokers report it for two seconds.
+     * Fetches the ids of topics. If a topic seems to be recreated, the broker may have old metadata. The new id then
+     * counts only if the brokers report it for two seconds.
      *
      * @param topics their names
      * @param limit how long to wait for an answer at most
@@ -92,8 +95,7 @@ final class RecreatedTopicDetector {
 
     private Map<String, Uuid> changed(Map<String, Optional<Uuid>> ids) {
         Map<String, Uuid> changed = new HashMap<>();
-        ids.forEach((topic, id) ->
-                id.filter(now -> differsFromLastCommit(topic, now)).ifPresent(now -> changed.put(topic, now)));
+        ids.forEach((topic, id) -> id.filter(now -> isRecreated(topic, now)).ifPresent(now -> changed.put(topic, now)));
         return changed;
     }
 

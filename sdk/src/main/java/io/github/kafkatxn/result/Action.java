@@ -29,7 +29,8 @@ public enum Action {
      * <ul>
      *   <li>Drop all records of this topic. Seek each of its assigned partitions to the committed offset, even if the
      *       batch has no record of the partition. If there is no committed offset, seek to the beginning. The broker
-     *       has deleted the offsets of the old topic, so a committed offset belongs to the new one.
+     *       deletes the offsets of the old topic, except one whose commit overlaps the deletion. A seek to that offset
+     *       skips records of the new topic.
      *   <li>Seek the assigned partitions of other topics to their committed offsets, too.
      * </ul>
      *

@@ -13,6 +13,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * An input topic is deleted and created again between two requests of the consumer, so that no request fails. The
@@ -58,13 +60,23 @@ class RecreatedInputTopicTest {
         }
 
         /** Apache Kafka checks the topic id first, and stores the offset after it has verified the transaction. */
-        @Test
-        void anOffsetThatSurvivesTheDeletionDoesNotApplyToTheNewTopic() {
+        @ParameterizedTest
+        @ValueSource(booleans = {false, true})
+        void anOffsetThatSurvivesTheDeletionDoesNotApplyToTheNewTopic(boolean standbyTakesOver) {
             Topics topics = topics(1);
             ExactlyOnceProcessor processor = start(withLongTimeouts(settings(topics, Protocol.CLASSIC))
                     .consumerProperty("client.id", "reader")
                     .on(topics.input(), topics.copy()));
             probe().awaitCommittedOffset(topics.group(), topics.partition(0), 0);
+            if (standbyTakesOver) {
+                // The range assignor gives the only partition to the member whose id is the first one in order.
+                start(settings(topics, Protocol.CLASSIC)
+                        .consumerProperty("client.id", "standby")
+                        .on(topics.input(), topics.copy()));
+                eventually("a stable group with both members")
+                        .until(() -> probe().members(topics.group()) == 2
+                                && probe().describe(topics.group()).groupState() == GroupState.STABLE);
+            }
             FaultRule verification = target.cluster()
                     .faults()
                     .on(ApiKey.ADD_PARTITIONS_TO_TXN)
@@ -87,6 +99,9 @@ class RecreatedInputTopicTest {
             probe().awaitCommittedOffset(topics.group(), topics.partition(0), 1);
             metadata.remove();
             eventually("the rebalance").until(() -> processor.positions().isEmpty());
+            if (standbyTakesOver) {
+                processor.close();
+            }
 
             FaultRule fetches =
                     target.cluster().faults().on(ApiKey.FETCH).everyTime().hold();
