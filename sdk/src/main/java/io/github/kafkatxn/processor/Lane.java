@@ -393,7 +393,9 @@ final class Lane {
         return running.getCount() == 0;
     }
 
-    void wakeup() {
+    /** Lets no further transform start, and wakes the thread of the lane, which may need time to begin the stop. */
+    void beginStop() {
+        commits.partitions().forEach(queue -> queue.leaving = true);
         Input current = input;
         if (current != null) {
             current.wakeup();

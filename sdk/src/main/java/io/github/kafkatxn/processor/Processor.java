@@ -119,7 +119,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
      * timeout}, even if a transform does not end. After a signal, the JVM can end before the code after this call has
      * finished.
      *
-     * @return why it has stopped
+     * @return why it has stopped. A failure throws no exception: if {@link StopReason#isRequested()} is false, end the
+     *     process with a failure status
      * @throws IllegalStateException if it was started before
      */
     public final StopReason run() {
@@ -182,9 +183,10 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     }
 
     /**
-     * Asks the processor to stop, and returns immediately. The processor lets running transforms end, commits their
-     * outputs and closes its clients. After half of the {@linkplain ProcessorBuilder#shutdownTimeout shutdown timeout}
-     * it interrupts transforms that still run, and discards their outputs.
+     * Asks the processor to stop, and returns immediately. The processor starts no more transforms. It lets running
+     * transforms end, commits their outputs and closes its clients. After half of the
+     * {@linkplain ProcessorBuilder#shutdownTimeout shutdown timeout} it interrupts transforms that still run, and
+     * discards their outputs.
      */
     public final void stop() {
         stop(StopReason.requested());
@@ -213,7 +215,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
                     why.cause().orElse(null));
         }
         stop.request();
-        lanes.forEach(Lane::wakeup);
+        lanes.forEach(Lane::beginStop);
         if (first) {
             lanes.get(0).notifyListeners(listener -> listener.onStopping(why));
         }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import java.time.Duration;
@@ -45,6 +46,36 @@ abstract class ProcessorStopContract extends ProcessorContract {
         assertThat(probe().members(topics.group())).as("members of the group").isZero();
         start(settings(topics, protocol).on(topics.input(), topics.copy()));
         assertExactlyOnce(topics);
+    }
+
+    /** The thread of the lane is busy, so it cannot react to the stop yet. */
+    @Test
+    void noTransformStartsAfterAStop() {
+        Topics topics = topics(1);
+        feed(topics, 0, 20);
+        CountDownLatch transforming = new CountDownLatch(1);
+        CountDownLatch busy = new CountDownLatch(1);
+        CountDownLatch stopping = new CountDownLatch(1);
+        CountDownLatch committed = new CountDownLatch(1);
+        ExactlyOnceProcessor processor = start(withLongTimeouts(settings(topics, Protocol.CLASSIC))
+                .listener(new ProcessorListener() {
+                    @Override
+                    public void onLag(int lane, long offsets) {
+                        if (transforming.getCount() == 0) {
+                            busy.countDown();
+                            await(committed);
+                        }
+                    }
+                })
+                .on(topics.input(), topics.copyHeldAt("0:0007", transforming, stopping)));
+        await(busy);
+        processor.stop();
+        stopping.countDown();
+        eventually("the commit").until(() -> committedRecords(topics) >= 8);
+        committed.countDown();
+
+        assertThat(awaitStop(processor).isRequested()).isTrue();
+        assertThat(committedRecords(topics)).isEqualTo(8);
     }
 
     @Test
