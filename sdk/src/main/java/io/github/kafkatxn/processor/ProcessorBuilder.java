@@ -4,10 +4,8 @@ import io.github.kafkatxn.internal.client.ClientVersion;
 import io.github.kafkatxn.internal.client.OutageExceptions;
 import io.github.kafkatxn.producer.TransactionListener;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -31,7 +29,7 @@ public final class ProcessorBuilder<P extends Processor> {
     final Map<String, Object> consumerProperties = new LinkedHashMap<>();
     final Map<String, Object> producerProperties = new LinkedHashMap<>();
     final Map<String, TopicTransform<?, ?>> routes = new LinkedHashMap<>();
-    final List<ProcessorListener> listeners = new ArrayList<>();
+    final Set<ProcessorListener> listeners = new LinkedHashSet<>();
     final Set<TransactionListener> transactionListeners = new LinkedHashSet<>();
 
     @Nullable
@@ -253,9 +251,10 @@ public final class ProcessorBuilder<P extends Processor> {
     }
 
     /**
-     * Maximum number of calls of the transform for a record that fails, default 3. Three attempts wait at most 310 ms
-     * in total. With more attempts, the wait between two of them grows to 1 s. Failures of the Kafka cluster and
-     * outages of other systems do not count.
+     * Number of failed attempts after which a record becomes a dead letter, default 3. Three attempts wait at most 310
+     * ms in total. With more attempts, the wait between two of them grows to 1 s. Failures of the Kafka cluster,
+     * outages of other systems and failures of a whole batch do not count, so the processor can call the transform more
+     * often.
      *
      * @param attempts at least 1
      * @return this
@@ -374,8 +373,8 @@ public final class ProcessorBuilder<P extends Processor> {
     }
 
     /**
-     * Adds a listener for the events of the processor. If it is also a {@link TransactionListener}, as
-     * {@code TransactionMetrics} is, it receives the events of transactions too.
+     * Adds a listener for the events of the processor, unless it was added before. If it is also a
+     * {@link TransactionListener}, as {@code TransactionMetrics} is, it receives the events of transactions too.
      *
      * @param listener must be thread-safe
      * @return this
@@ -386,13 +385,17 @@ public final class ProcessorBuilder<P extends Processor> {
     }
 
     /**
-     * Adds a listener for the events of transactions, unless it was added before.
+     * Adds a listener for the events of transactions, unless it was added before. If it is also a
+     * {@link ProcessorListener}, it receives the events of the processor too.
      *
      * @param listener must be thread-safe
      * @return this
      */
     public ProcessorBuilder<P> transactionListener(TransactionListener listener) {
         transactionListeners.add(Objects.requireNonNull(listener, "listener"));
+        if (listener instanceof ProcessorListener both) {
+            listeners.add(both);
+        }
         return this;
     }
 

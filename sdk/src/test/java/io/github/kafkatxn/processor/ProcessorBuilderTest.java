@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.kafkatxn.metrics.TransactionMetrics;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -146,5 +148,13 @@ class ProcessorBuilderTest {
     void aTopicRejectsANameThatKafkaDoesNotAllow() {
         assertThatThrownBy(() -> Topic.of("out ", Serdes::String, Serdes::String))
                 .hasMessageContaining("'out '");
+    }
+
+    @Test
+    void bothMethodsAddAListenerOfBothKindsOnce() {
+        TransactionMetrics metrics = TransactionMetrics.create(new SimpleMeterRegistry());
+        var builder = builder("localhost:9092").transactionListener(metrics);
+        assertThat(Settings.of(builder).listeners).containsExactly(metrics);
+        assertThat(Settings.of(builder.listener(metrics)).listeners).containsExactly(metrics);
     }
 }
