@@ -32,8 +32,8 @@ public final class OutboxTemplate {
      * unless an entity listener calls it. The flush locks their rows, so transactions that change the same row send
      * their records in the order of the changes.
      *
-     * <p>The flush can wait for row locks. After the flush, this method waits at most 10 seconds for the database. It
-     * never waits for Kafka.
+     * <p>The flush can wait for row locks. The insert has a query timeout of 10 seconds; if the database does not
+     * respond, only the socket timeout of its driver ends the wait. This method never waits for Kafka.
      *
      * @param topic the topic to write to
      * @param key the key, or null
@@ -63,7 +63,8 @@ public final class OutboxTemplate {
                         "OutboxTemplate.send needs an open transaction of the primary DataSource."
                                 + " Call it in a @Transactional method that uses the JdbcTransactionManager or"
                                 + " JpaTransactionManager bean of this DataSource. A listener or synchronization must call it"
-                                + " before the commit"));
+                                + " before the commit. With spring.kafka.producer.transaction-id-prefix, declare that bean"
+                                + " yourself, as @Primary: otherwise @Transactional uses Kafka's transaction manager"));
         Outbox target = outbox.get();
         Object relayed = TransactionManagers.resourceKey(target.dataSource());
         if (!relayed.equals(TransactionManagers.resourceKey(dataSource))) {

@@ -29,7 +29,7 @@ import org.springframework.boot.convert.DurationUnit;
  * @param parallelism Number of transforms that a lane runs at the same time. Defaults to 1.
  * @param order Records that wait for a running or failed record. Needs the property parallelism, which can be 1.
  *     Defaults to key.
- * @param maxAttempts Maximum number of calls of the transform for a record that fails. Defaults to 3.
+ * @param maxAttempts Number of failed attempts after which a record becomes a dead letter. Defaults to 3.
  * @param outageExceptions Exceptions that mean an outage of another system, in addition to the default ones and those
  *     of the definition.
  * @param commitInterval Minimum time between two commits of a lane. Defaults to 10ms.

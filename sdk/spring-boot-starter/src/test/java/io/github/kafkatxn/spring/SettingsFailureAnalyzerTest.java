@@ -49,6 +49,15 @@ class SettingsFailureAnalyzerTest {
         assertThat(console).contains("Prices.java:7").doesNotContain(REPORT);
     }
 
+    @Test
+    void aMissingOutboxTemplateNamesTheDependencies(CapturedOutput console) {
+        var application = new SpringApplicationBuilder(Shop.class, Checkout.class).web(WebApplicationType.NONE);
+
+        assertThatRuntimeException().isThrownBy(application::run);
+
+        assertThat(console).containsSubsequence(REPORT, "kafka-txn-jdbc and spring-boot-starter-jdbc");
+    }
+
     private static void assertStartFails(ProcessorDefinition payments, String... properties) {
         var application = new SpringApplicationBuilder(Shop.class)
                 .web(WebApplicationType.NONE)
@@ -62,4 +71,6 @@ class SettingsFailureAnalyzerTest {
     @ImportAutoConfiguration({KafkaTxnAutoConfiguration.class, KafkaAutoConfiguration.class, SslAutoConfiguration.class
     })
     static class Shop {}
+
+    record Checkout(OutboxTemplate outbox) {}
 }
