@@ -91,7 +91,8 @@ public interface ProcessorListener {
     default void onDeadLetter(int lane, TopicPartition partition, long offset, Throwable cause) {}
 
     /**
-     * A transform has failed and will be called again for the same record.
+     * A transform has failed and will be called again for the same record. Not called for an outage, or for a batch of
+     * several records that has failed.
      *
      * @param lane number of the lane
      * @param partition the partition of the input record
@@ -120,6 +121,9 @@ public interface ProcessorListener {
     /**
      * Records cannot be processed, because another system is unavailable, an output topic does not exist, or no broker
      * describes it. The lane retries these records until they succeed or the processor stops.
+     *
+     * <p>Do not pause the processor until {@link #onOutageEnded}. A paused processor does not retry, so the outage
+     * would never end.
      *
      * @param lane number of the lane
      * @param cause the first exception

@@ -81,8 +81,7 @@ final class ErrorText {
             text.append(
                     operation == Operation.SEND_OFFSETS
                             ? ""
-                            : " or, with a share consumer, call takeBack if you have taken the "
-                                    + "acknowledgements and process the same records again");
+                            : " or, with a share consumer, process the same records again (call takeBack first if you have taken their acknowledgements)");
         }
         text.append(", and continue with this producer.");
     }

@@ -61,8 +61,8 @@ class ErrorClassifierInTransactionTest {
                 row(SEND, new TimeoutException("expired"), USABLE, ABORTABLE, ABORT_AND_REPLAY)
                         .withMessage("abort the transaction, seek the assigned partitions to their committed offsets"
                                 + " (without one, seek to the first record that you have read) or, with a share"
-                                + " consumer, call takeBack if you have taken the acknowledgements"
-                                + " and process the same records again, and continue with this producer."),
+                                + " consumer, process the same records again (call takeBack first if you have taken"
+                                + " their acknowledgements), and continue with this producer."),
                 row(SEND, Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(SEND, Errors.CORRUPT_MESSAGE, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(SEND, Errors.UNKNOWN_TOPIC_OR_PARTITION, USABLE, ABORTABLE, ABORT_AND_REPLAY),

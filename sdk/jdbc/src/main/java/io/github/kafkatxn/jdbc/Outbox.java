@@ -55,8 +55,9 @@ public final class Outbox implements AutoCloseable {
     }
 
     /**
-     * Adds a record to a database transaction. Waits at most 10 seconds for the database, and never for Kafka. After an
-     * exception, roll the transaction back.
+     * Adds a record to a database transaction. Never waits for Kafka. The insert has a query timeout of 10 seconds; if
+     * the database does not respond, only the socket timeout of its driver ends the wait. After an exception, roll the
+     * transaction back.
      *
      * @param connection the open transaction of the application
      * @param topic the topic to write to
