@@ -193,6 +193,9 @@ final class Settings {
         require(
                 session > heartbeat,
                 "session.timeout.ms=" + session + " must be above heartbeat.interval.ms=" + heartbeat);
+        require(
+                number(parsed, ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG) > 0,
+                "request.timeout.ms=0 must be at least 1");
         ProducerSettings producer = producer(builder);
         Object servers = builder.consumerProperties.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG);
         Object producerServers = builder.producerProperties.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG);

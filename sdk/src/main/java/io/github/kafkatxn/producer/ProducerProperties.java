@@ -38,13 +38,23 @@ final class ProducerProperties {
         all.putIfAbsent(ProducerConfig.RETRY_BACKOFF_MS_CONFIG, 2);
         all.putIfAbsent(ProducerConfig.MAX_BLOCK_MS_CONFIG, Math.min(10_000, callTimeout.toMillis()));
         all.putIfAbsent(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, 40_000);
-        long transaction = number(parse(all), ProducerConfig.TRANSACTION_TIMEOUT_CONFIG);
-        all.putIfAbsent(
-                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, (int) Math.max(1, Math.min(30_000, transaction * 3 / 4)));
+        all.putIfAbsent(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, deliveryTimeout(all));
         long delivery = number(parse(all), ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG);
         all.putIfAbsent(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, (int) Math.max(1, Math.min(15_000, delivery / 2)));
         all.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, linger(all, 5));
         return all;
+    }
+
+    /** {@return the default delivery timeout, with room for a given request timeout if the transaction allows that} */
+    private static int deliveryTimeout(Map<String, Object> given) {
+        Map<String, Object> parsed = parse(given);
+        long transaction = number(parsed, ProducerConfig.TRANSACTION_TIMEOUT_CONFIG);
+        long needed = given.containsKey(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
+                ? number(parsed, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
+                        + number(parsed, ProducerConfig.LINGER_MS_CONFIG)
+                : 0;
+        long usual = Math.max(1, Math.min(30_000, transaction * 3 / 4));
+        return (int) Math.max(usual, Math.min(transaction, needed));
     }
 
     /** {@return the given {@code linger.ms}, or less if the delivery timeout has no room for it} */

@@ -39,6 +39,7 @@ class ProcessorBuilderTest {
                         ShareProcessor.builder(servers, "group")
                                 .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {}),
                         "needs deadLetterTopic"),
+                Arguments.of(builder(servers).consumerProperty("request.timeout.ms", 0), "at least 1"),
                 Arguments.of(builder(servers).maxDeliveries(3), "maxAttempts"),
                 Arguments.of(builder(servers).deadLetterTopic("a b"), "deadLetterTopic='a b' must"),
                 Arguments.of(builder(servers).producerProperty("partitioner.class", "Unknown"), "partitioner.class"),
@@ -64,6 +65,16 @@ class ProcessorBuilderTest {
         Settings settings = Settings.of(builder("localhost:9092").producerProperty(name, value));
 
         assertThat(settings.producer.transactionTimeout()).hasMillis(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"30000, 60000, 30005", "60000, 120000, 60005", "10000, 60000, 30000"})
+    void theDefaultDeliveryTimeoutHasRoomForTheRequestTimeout(int request, int transaction, int expected) {
+        Settings settings = Settings.of(builder("localhost:9092")
+                .producerProperty("request.timeout.ms", request)
+                .producerProperty("transaction.timeout.ms", transaction));
+
+        assertThat(settings.producer.properties()).containsEntry("delivery.timeout.ms", expected);
     }
 
     /** The processor doubles the transaction timeout if the brokers are slow. */
