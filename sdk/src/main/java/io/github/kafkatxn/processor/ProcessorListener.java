@@ -122,8 +122,8 @@ public interface ProcessorListener {
      * Records cannot be processed, because another system is unavailable, an output topic does not exist, or no broker
      * describes it. The lane retries these records until they succeed or the processor stops.
      *
-     * <p>Do not pause the processor until {@link #onOutageEnded}. A paused processor does not retry, so the outage
-     * would never end.
+     * <p>If you pause an {@link ExactlyOnceProcessor} here, do not wait for {@link #onOutageEnded} to resume it. It
+     * does not retry during a pause, so the outage does not end.
      *
      * @param lane number of the lane
      * @param cause the first exception

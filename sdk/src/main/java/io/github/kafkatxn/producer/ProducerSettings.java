@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  *       up to {@code retry.backoff.max.ms} for records, and up to 100 ms for requests to a coordinator.
  *   <li>{@code transaction.timeout.ms=40000}: the broker aborts the transaction of a stuck instance at about the time
  *       when the session of its consumer expires (45 s).
- *   <li>{@code delivery.timeout.ms}: three quarters of the transaction timeout, at most 30 s, or more if your
- *       {@code request.timeout.ms} needs it. So a record fails before the broker aborts the transaction.
+ *   <li>{@code delivery.timeout.ms}: three quarters of the transaction timeout, at most 30 s. So a record fails before
+ *       the broker aborts the transaction. A longer {@code request.timeout.ms} increases it, up to the transaction
+ *       timeout.
  *   <li>{@code request.timeout.ms}: half of {@code delivery.timeout.ms}, at most 15 s.
  *   <li>{@code max.block.ms}: 10 s, at most the call timeout. A send waits at most this long for metadata or memory.
  *       Offsets and share acknowledgements also wait at most this long for their response. An init, a commit or an

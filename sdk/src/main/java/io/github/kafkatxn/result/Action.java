@@ -30,7 +30,7 @@ public enum Action {
      *   <li>Drop all records of this topic. Seek each of its assigned partitions to the committed offset, even if the
      *       batch has no record of the partition. If there is no committed offset, seek to the beginning. The broker
      *       deletes the offsets of the old topic, except one whose commit overlaps the deletion. A seek to that offset
-     *       skips records of the new topic.
+     *       skips records of the new topic. To prevent this, stop the application before you delete an input topic.
      *   <li>Seek the assigned partitions of other topics to their committed offsets, too.
      * </ul>
      *

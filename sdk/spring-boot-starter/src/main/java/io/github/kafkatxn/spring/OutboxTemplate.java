@@ -59,12 +59,13 @@ public final class OutboxTemplate {
      */
     public <K, V> void send(Topic<K, V> topic, ProducerRecord<K, V> record) {
         OpenTransaction transaction = OpenTransaction.of(dataSource)
-                .orElseThrow(() -> new IllegalStateException(
-                        "OutboxTemplate.send needs an open transaction of the primary DataSource."
-                                + " Call it in a @Transactional method that uses the JdbcTransactionManager or"
-                                + " JpaTransactionManager bean of this DataSource. A listener or synchronization must call it"
-                                + " before the commit. With spring.kafka.producer.transaction-id-prefix, declare that bean"
-                                + " yourself, as @Primary: otherwise @Transactional uses Kafka's transaction manager"));
+                .orElseThrow(
+                        () -> new IllegalStateException(
+                                "OutboxTemplate.send needs an open transaction of the primary DataSource."
+                                        + " Call it in a @Transactional method that uses the JdbcTransactionManager or"
+                                        + " JpaTransactionManager bean of this DataSource. A listener or synchronization must call it"
+                                        + " before the commit. If spring.kafka.producer.transaction-id-prefix is set, declare the"
+                                        + " transaction manager of the database as a @Primary bean. Otherwise @Transactional uses the one for Kafka"));
         Outbox target = outbox.get();
         Object relayed = TransactionManagers.resourceKey(target.dataSource());
         if (!relayed.equals(TransactionManagers.resourceKey(dataSource))) {
