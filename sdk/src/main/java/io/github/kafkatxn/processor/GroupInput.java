@@ -240,8 +240,11 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
                 topics.isEmpty() ? new HashMap<>() : lane.cluster.topicIds(topics, SHORT_TIMEOUT);
         // The topic may have been created again. restartRecreatedTopics() then checks its id and chooses the position.
         ids.values().removeIf(id -> id.isEmpty());
-        ids.entrySet()
-                .removeIf(id -> detector.isRecreated(id.getKey(), id.getValue().orElseThrow()));
+        partitions.stream()
+                .filter(partition -> detector.mayHaveOldOffset(partition, ids))
+                .map(TopicPartition::topic)
+                .toList()
+                .forEach(ids::remove);
         // With two ids for one topic, a transaction could commit an old position to the new topic.
         withOtherTopicId(queues.values(), ids).forEach(queue -> ids.remove(queue.partition.topic()));
         addPartitions(partitions, ids);
@@ -520,7 +523,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         for (PartitionQueue queue : batch.offsets.keySet()) {
             Uuid id = queue.topicId;
             if (id != null) {
-                detector.committed(queue.partition.topic(), id);
+                detector.committed(queue.partition, id);
             }
         }
     }

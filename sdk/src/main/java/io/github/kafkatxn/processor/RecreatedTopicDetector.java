@@ -41,6 +41,9 @@ final class RecreatedTopicDetector {
     /** The id with which this lane has last committed offsets of each topic. */
     private final Map<String, Uuid> committed = new ConcurrentHashMap<>();
 
+    /** The same for each partition. */
+    private final Map<TopicPartition, Uuid> committedPartitions = new ConcurrentHashMap<>();
+
     private volatile @Nullable KafkaConsumer<?, ?> waiting;
 
     RecreatedTopicDetector(Settings settings, AdminQueries cluster, StopSignal stop) {
@@ -49,20 +52,33 @@ final class RecreatedTopicDetector {
         this.stop = stop;
     }
 
-    /** This lane has committed offsets of a topic. */
-    void committed(String topic, Uuid id) {
-        if (!id.equals(Uuid.ZERO_UUID) && !id.equals(committed.get(topic))) {
-            committed.put(topic, id);
+    /** This lane has committed an offset of a partition. */
+    void committed(TopicPartition partition, Uuid id) {
+        if (!id.equals(Uuid.ZERO_UUID)) {
+            committed.put(partition.topic(), id);
+            committedPartitions.put(partition, id);
         }
     }
 
     /**
-     * {@return whether the offsets of the group may belong to an older topic with the same name} That is so if the
-     * processor has seen such a topic, until this lane has committed an offset of the new one.
+     * {@return whether the topic has another id than at the last commit of this lane, or at the start if there is none}
      */
-    boolean isRecreated(String topic, Uuid id) {
+    private boolean isRecreated(String topic, Uuid id) {
         Uuid before = committed.get(topic);
         return before == null ? cluster.hasSeenOlderTopic(topic, id) : isOther(before, id);
+    }
+
+    /**
+     * {@return whether the offset of the group may belong to an older topic with the same name} That is so if the
+     * processor has seen such a topic, until this lane has committed an offset for this partition of the new one.
+     *
+     * @param ids the current topic ids
+     */
+    boolean mayHaveOldOffset(TopicPartition partition, Map<String, Optional<Uuid>> ids) {
+        String topic = partition.topic();
+        Uuid id = ids.getOrDefault(topic, Optional.empty()).orElse(Uuid.ZERO_UUID);
+        return isRecreated(topic, id)
+                || (cluster.hasSeenOlderTopic(topic, id) && !id.equals(committedPartitions.get(partition)));
     }
 
     /**
@@ -109,9 +125,8 @@ final class RecreatedTopicDetector {
      */
     Map<TopicPartition, OffsetAndMetadata> withoutOldOffsets(
             Map<TopicPartition, OffsetAndMetadata> offsets, Map<String, Optional<Uuid>> ids) {
-        Set<String> recreated = changed(ids).keySet();
         Set<TopicPartition> doubtful = new HashSet<>(offsets.keySet());
-        doubtful.removeIf(partition -> offsets.get(partition) == null || !recreated.contains(partition.topic()));
+        doubtful.removeIf(partition -> offsets.get(partition) == null || !mayHaveOldOffset(partition, ids));
         Map<TopicPartition, OffsetAndMetadata> current = new HashMap<>(offsets);
         if (!doubtful.isEmpty()) {
             current.keySet().removeAll(doubtful);

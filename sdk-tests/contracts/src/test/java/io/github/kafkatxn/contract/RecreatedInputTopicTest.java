@@ -8,9 +8,12 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.GroupState;
@@ -59,7 +62,6 @@ class RecreatedInputTopicTest {
             super(2);
         }
 
-        /** Apache Kafka checks the topic id first, and stores the offset after it has verified the transaction. */
         @ParameterizedTest
         @ValueSource(booleans = {false, true})
         void anOffsetThatSurvivesTheDeletionDoesNotApplyToTheNewTopic(boolean standbyTakesOver) {
@@ -77,28 +79,7 @@ class RecreatedInputTopicTest {
                         .until(() -> probe().members(topics.group()) == 2
                                 && probe().describe(topics.group()).groupState() == GroupState.STABLE);
             }
-            FaultRule verification = target.cluster()
-                    .faults()
-                    .on(ApiKey.ADD_PARTITIONS_TO_TXN)
-                    .topic("__consumer_offsets")
-                    .hold();
-            feed(topics, 0, 1);
-            verification.awaitHit();
-            // A rebalance would abort the commit.
-            FaultRule metadata = target.cluster()
-                    .faults()
-                    .on(ApiKey.METADATA)
-                    .clientId("reader")
-                    .everyTime()
-                    .hold();
-            probe().deleteTopic(topics.in());
-            eventually("the deletion of the offset")
-                    .until(() -> probe().committedOffset(topics.group(), topics.partition(0))
-                            .isEmpty());
-            verification.release();
-            probe().awaitCommittedOffset(topics.group(), topics.partition(0), 1);
-            metadata.remove();
-            eventually("the rebalance").until(() -> processor.positions().isEmpty());
+            deleteInputDuringCommit(topics, 0, processor);
             if (standbyTakesOver) {
                 processor.close();
             }
@@ -110,6 +91,57 @@ class RecreatedInputTopicTest {
 
             probe().awaitCommittedOffset(topics.group(), topics.partition(0), 15);
             assertThat(probe().committedValues(topics.out())).containsExactlyElementsOf(topics.fed());
+        }
+
+        @Test
+        void anOffsetThatSurvivesTheDeletionDoesNotApplyToAnAddedPartition() throws Exception {
+            Topics topics = topics(2);
+            ExactlyOnceProcessor processor = start(withLongTimeouts(settings(topics, Protocol.CLASSIC))
+                    .consumerProperty("client.id", "reader")
+                    .on(topics.input(), topics.copy()));
+            probe().awaitCommittedOffset(topics.group(), topics.partition(1), 0);
+            deleteInputDuringCommit(topics, 1, processor);
+            createInputAgain(topics);
+            probe().awaitCommittedOffset(topics.group(), topics.partition(0), 15);
+
+            FaultRule fetches =
+                    target.cluster().faults().on(ApiKey.FETCH).everyTime().hold();
+            try (Admin admin = Admin.create(target.adminConfig())) {
+                admin.createPartitions(Map.of(topics.in(), NewPartitions.increaseTo(2)))
+                        .all()
+                        .get();
+            }
+            append(topics, 1, List.of("1:first", "1:second"));
+            fetches.remove();
+
+            probe().awaitCommittedOffset(topics.group(), topics.partition(1), 2);
+            assertThat(probe().committedValues(topics.out())).containsExactlyInAnyOrderElementsOf(topics.fed());
+        }
+
+        /** Apache Kafka checks the topic id first, and stores the offset after it has verified the transaction. */
+        private void deleteInputDuringCommit(Topics topics, int partition, ExactlyOnceProcessor processor) {
+            FaultRule verification = target.cluster()
+                    .faults()
+                    .on(ApiKey.ADD_PARTITIONS_TO_TXN)
+                    .topic("__consumer_offsets")
+                    .hold();
+            feed(topics, partition, 1);
+            verification.awaitHit();
+            // A rebalance would abort the commit.
+            FaultRule metadata = target.cluster()
+                    .faults()
+                    .on(ApiKey.METADATA)
+                    .clientId("reader")
+                    .everyTime()
+                    .hold();
+            probe().deleteTopic(topics.in());
+            eventually("the deletion of the offset")
+                    .until(() -> probe().committedOffset(topics.group(), topics.partition(partition))
+                            .isEmpty());
+            verification.release();
+            probe().awaitCommittedOffset(topics.group(), topics.partition(partition), 1);
+            metadata.remove();
+            eventually("the rebalance").until(() -> processor.positions().isEmpty());
         }
     }
 
