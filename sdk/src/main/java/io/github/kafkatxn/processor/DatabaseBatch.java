@@ -95,10 +95,14 @@ final class DatabaseBatch<K, V> {
         return all;
     }
 
-    /** Calls the application and commits. Returns nothing if the lane has interrupted the application. */
+    /** Calls the application and commits. Returns nothing if the lane has stopped or interrupted the application. */
     private List<StoredOutputs> apply(DatabaseTransaction<K, V> transaction) throws Exception {
         if (first.deadLetter != null) {
             return commit(transaction, List.of(new StoredOutputs(first.input.offset(), true, first.outputs)));
+        }
+        if (first.queue.leaving) {
+            // The worker has waited for a connection or a lock.
+            return List.of();
         }
         TopicTransform<K, V> application = new TopicTransform<>(route.topic(), transaction, null, null);
         List<StoredOutputs> applied = new ArrayList<>();

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 
 /** A processor stops at a record. The database must apply no later record of its partition. */
@@ -92,6 +93,20 @@ class StopAtRecordTest {
 
             Shop.await(() -> shop.applied().contains("order9"));
             assertThat(shop.applied()).hasSize(10);
+        }
+    }
+
+    @Test
+    void noTransformStartsIfTheProcessorStopsWhileItWaitsForTheDatabase(ReferenceCluster kafka) throws Exception {
+        CompletableFuture<Processor> processor = new CompletableFuture<>();
+        try (Shop shop = new Shop(kafka.bootstrapServers(), "jdbc:h2:mem:wait")) {
+            shop.order("a");
+            DataSource stopping =
+                    ObservedDataSource.of(shop.pool, step -> processor.get().stop());
+            processor.complete(shop.start(shop.processor(shop.database(stopping), shop::pay)));
+
+            assertThat(processor.get().awaitStop(Shop.TIMEOUT)).isPresent();
+            assertThat(shop.applied()).isEmpty();
         }
     }
 }
