@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
@@ -276,6 +277,23 @@ class OnH2Test extends DatabaseContract {
                 .orElseThrow();
 
         assertThat(first).hasCauseInstanceOf(RecordTooLargeException.class);
+    }
+
+    @Test
+    void theOutboxSendsNoUncommittedRowWithReadUncommitted() throws Exception {
+        try (HikariDataSource dirty = new HikariDataSource()) {
+            dirty.setJdbcUrl(shop.pool.getJdbcUrl());
+            dirty.setTransactionIsolation("TRANSACTION_READ_UNCOMMITTED");
+            try (Outbox outbox = shop.outbox(shop.database(dirty));
+                    Connection connection = dirty.getConnection()) {
+                connection.setAutoCommit(false);
+                outbox.send(connection, shop.payments, "a", "a");
+                Shop.await(() -> outbox.failure().toString().contains("READ UNCOMMITTED"));
+                connection.rollback();
+            }
+        }
+        shop.send(shop.outbox(shop.database), List.of("b"));
+        assertThat(shop.valuesUntil(shop.payments, "b")).containsExactly("b");
     }
 
     @Test

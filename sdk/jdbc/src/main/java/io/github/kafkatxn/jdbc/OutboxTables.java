@@ -124,6 +124,7 @@ final class OutboxTables {
             }
             SortedMap<Long, ProducerRecord<byte[], byte[]>> records = new TreeMap<>();
             if (!ids.isEmpty()) {
+                sql.requireCommittedReads();
                 sql.query(
                                 "SELECT id, content FROM #outbox WHERE id IN (" + list(ids) + ")",
                                 row -> Map.entry(row.getLong(1), row.getBytes(2)))

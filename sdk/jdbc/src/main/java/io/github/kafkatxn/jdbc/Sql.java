@@ -7,6 +7,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.apache.kafka.common.config.ConfigException;
 
 /**
  * Runs the statements of this library on a connection. They name tables as {@code #outbox}; {@code #} is the prefix.
@@ -48,6 +49,16 @@ record Sql(Connection connection, String tablePrefix) {
                     "SELECT set_config('synchronous_commit', 'on', true)"
                             + " WHERE current_setting('synchronous_commit') = 'off'",
                     row -> true);
+        }
+    }
+
+    /** PostgreSQL never returns uncommitted rows, whatever the isolation level. */
+    void requireCommittedReads() throws SQLException {
+        if (!product().equals("PostgreSQL")
+                && connection.getTransactionIsolation() == Connection.TRANSACTION_READ_UNCOMMITTED) {
+            throw new ConfigException(
+                    "The data source has the isolation level READ UNCOMMITTED, so the outbox would send"
+                            + " records of transactions that roll back. Set READ COMMITTED or a higher level");
         }
     }
 
