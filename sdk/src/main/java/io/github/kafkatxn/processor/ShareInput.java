@@ -77,6 +77,9 @@ final class ShareInput implements Input {
         }
     }
 
+    /** The acknowledgements in a transaction, and when the locks of their records were last acquired or renewed. */
+    private record Pending(ShareAcknowledgements acknowledgements, long lockedSince) {}
+
     private final Lane lane;
     private final Settings settings;
     private final CommitQueue commits;
@@ -94,7 +97,7 @@ final class ShareInput implements Input {
     private final LinkedBlockingQueue<BufferedRecord> unacknowledged = new LinkedBlockingQueue<>();
 
     private final WarningLimiter warnings = new WarningLimiter();
-    private final Map<TransactionContents, ShareAcknowledgements> inTransaction = new ConcurrentHashMap<>();
+    private final Map<TransactionContents, Pending> inTransaction = new ConcurrentHashMap<>();
     private volatile TransactionalShareConsumer<byte[], byte[]> consumer;
     private volatile boolean closed;
     private boolean failing;
@@ -367,9 +370,25 @@ final class ShareInput implements Input {
                             + "end soon, or their commit is in doubt. The group delivers them again unless they are committed",
                     lane,
                     records.size());
+            reportLastDeliveries(records);
             records.forEach(record -> acquired.remove(RecordId.of(record.input), record));
             deliveredOften.removeAll(records);
             lane.release(records.stream().map(record -> record.queue).toList(), Duration.ZERO);
+        }
+    }
+
+    /** Logs the records that the broker may not deliver again. */
+    private void reportLastDeliveries(Collection<BufferedRecord> released) {
+        List<BufferedRecord> last = released.stream()
+                .filter(record -> deliveries(record.input) >= settings.maxDeliveries)
+                .toList();
+        if (!last.isEmpty()) {
+            LOG.error(
+                    "{}: the dead letters of {} may not be committed, and this member no longer processes these records."
+                            + " If they have reached share.delivery.count.limit, the broker drops them. If their dead letters"
+                            + " do not appear, write the records again, to a topic that only this group reads",
+                    lane,
+                    last);
         }
     }
 
@@ -390,7 +409,8 @@ final class ShareInput implements Input {
         try {
             ShareGroupMetadata member = runOnLaneThread(() -> acknowledgeInTransaction(batch));
             return transaction
-                    .sendShareAcknowledgementsToTransaction(Objects.requireNonNull(inTransaction.get(batch)), member)
+                    .sendShareAcknowledgementsToTransaction(
+                            Objects.requireNonNull(inTransaction.get(batch)).acknowledgements(), member)
                     .error()
                     .orElse(null);
         } catch (ExecutionException e) {
@@ -406,7 +426,8 @@ final class ShareInput implements Input {
             consumer.acknowledge(record.input, typeOf(record));
             acquired.remove(RecordId.of(record.input));
         }
-        inTransaction.put(batch, consumer.acknowledgementsForTransaction().orElseThrow());
+        inTransaction.put(
+                batch, new Pending(consumer.acknowledgementsForTransaction().orElseThrow(), lockedSince));
         return consumer.shareGroupMetadata().orElseThrow();
     }
 
@@ -481,11 +502,13 @@ final class ShareInput implements Input {
 
     /** Takes the records back from a transaction that has ended, and releases those that match the predicate. */
     private void takeBack(TransactionContents batch, Predicate<BufferedRecord> released) throws InterruptedException {
-        ShareAcknowledgements acknowledgements = inTransaction.remove(batch);
+        Pending pending = inTransaction.remove(batch);
         try {
             runOnLaneThread(() -> {
-                if (acknowledgements != null) {
-                    consumer.takeBack(acknowledgements);
+                if (pending != null) {
+                    consumer.takeBack(pending.acknowledgements());
+                    // Polls and renewals during the transaction have not renewed these locks.
+                    lockedSince = pending.lockedSince() - lockedSince < 0 ? pending.lockedSince() : lockedSince;
                     batch.records.forEach(record -> acquired.put(RecordId.of(record.input), record));
                 }
                 release(batch.records.stream().filter(released).toList());
@@ -497,6 +520,7 @@ final class ShareInput implements Input {
                     lane,
                     batch.records.size(),
                     e.getCause());
+            reportLastDeliveries(batch.records);
             commits.remove(batch.last.keySet());
         }
     }
@@ -581,17 +605,7 @@ final class ShareInput implements Input {
         for (Runnable request = requests.poll(); request != null; request = requests.poll()) {
             request.run();
         }
-        List<BufferedRecord> last = acquired.values().stream()
-                .filter(record -> deliveries(record.input) >= settings.maxDeliveries)
-                .toList();
-        if (!last.isEmpty()) {
-            LOG.error(
-                    "{}: stopping before the dead letters of {} are committed. If these records have reached"
-                            + " share.delivery.count.limit, the broker drops them. In that case, write them again, to a"
-                            + " topic that only this group reads",
-                    lane,
-                    last);
-        }
+        reportLastDeliveries(acquired.values());
         consumer.close(timeout);
     }
 }

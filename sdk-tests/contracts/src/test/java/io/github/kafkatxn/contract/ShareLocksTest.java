@@ -13,6 +13,7 @@ import java.net.ConnectException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
@@ -51,6 +52,55 @@ class ShareLocksTest {
             target.cluster().faults().on(ApiKey.SHARE_GROUP_HEARTBEAT).answerWith(Errors.GROUP_AUTHORIZATION_FAILED);
 
             assertThat(awaitStop(processor).kind()).isEqualTo(StopReason.Kind.CONFIGURATION);
+        }
+
+        /** The lane polls while its record is part of a transaction. These polls renew no lock. */
+        @Test
+        void locksAreRenewedWhileEachTransactionAborts() {
+            Topics topics = shareTopics(1);
+            configureGroup(topics, Duration.ofSeconds(9));
+            feed(topics, 0, 1);
+            FaultRule aborts = target.cluster()
+                    .faults()
+                    .on(ApiKey.TXN_SHARE_ACKNOWLEDGE)
+                    .everyTime()
+                    .answerWith(Errors.UNKNOWN_SERVER_ERROR);
+            FaultRule acknowledgements = target.cluster()
+                    .faults()
+                    .on(ApiKey.SHARE_ACKNOWLEDGE)
+                    .everyTime()
+                    .observe();
+            AtomicInteger transforms = new AtomicInteger();
+
+            start(settings(topics).on(topics.input(), (record, outputs) -> {
+                transforms.incrementAndGet();
+                topics.copy().transform(record, outputs);
+            }));
+            eventually("two renewals, or a second delivery")
+                    .until(() -> acknowledgements.hits() >= 2 || transforms.get() > 1);
+            aborts.remove();
+
+            awaitShareLagZero(topics);
+            assertThat(transforms).hasValue(1);
+        }
+
+        @Test
+        void anErrorNamesARecordThatTheLaneLosesAtItsLastDelivery() {
+            Topics topics = shareTopics(1);
+            configureGroup(topics, Duration.ofSeconds(6));
+            feed(topics, 0, 1);
+            target.cluster().faults().on(ApiKey.SHARE_ACKNOWLEDGE).everyTime().closeBeforeHandling();
+            target.cluster().faults().on(ApiKey.PRODUCE).everyTime().answerWith(Errors.NOT_ENOUGH_REPLICAS);
+            try (CapturedLog log = new CapturedLog()) {
+                start(settings(topics)
+                        .maxDeliveries(2)
+                        .shutdownTimeout(Duration.ofSeconds(2))
+                        .on(topics.input(), topics.copy()));
+
+                eventually("the error")
+                        .until(() -> !log.lines("the dead letters of [" + topics.partition(0) + " offset 0]")
+                                .isEmpty());
+            }
         }
 
         @Test
