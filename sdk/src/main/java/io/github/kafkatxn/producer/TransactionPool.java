@@ -118,8 +118,9 @@ public final class TransactionPool<K, V> implements AutoCloseable {
      *     keys and values
      * @param producers how many producers there are, from 1 to 1000. Each one has two threads and a connection to every
      *     broker that it uses. 4 are enough for many applications
-     * @param keySerializer makes the key serializer. All threads use the same one, as with {@code KafkaProducer}
-     * @param valueSerializer makes the value serializer
+     * @param keySerializer makes the key serializer. All threads use the same one. The pool calls its {@code configure}
+     *     method with the producer properties, so put the settings of the serializer there. The pool also closes it
+     * @param valueSerializer makes the value serializer, which the pool also shares, configures and closes
      * @param <K> key type
      * @param <V> value type
      * @return the pool; the caller closes it
@@ -237,16 +238,21 @@ public final class TransactionPool<K, V> implements AutoCloseable {
             thread.start();
             closing.add(thread);
         }
-        try {
-            for (Thread thread : closing) {
-                TimeUnit.NANOSECONDS.timedJoin(thread, deadline.remaining().toNanos());
+        boolean interrupted = false;
+        for (Thread thread : closing) {
+            while (thread.isAlive() && !deadline.hasPassed()) {
+                try {
+                    TimeUnit.NANOSECONDS.timedJoin(thread, deadline.remaining().toNanos());
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                }
             }
-        } catch (InterruptedException e) {
-            // The threads end by themselves.
-            Thread.currentThread().interrupt();
         }
         Utils.closeQuietly(keySerializer, "key serializer");
         Utils.closeQuietly(valueSerializer, "value serializer");
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private synchronized void enter() {
