@@ -44,11 +44,13 @@ import org.slf4j.LoggerFactory;
  * thread, from a send callback or after the end is rejected. If {@code send} is rejected while the transaction is open,
  * the transaction can only be aborted.
  *
- * <p><strong>After any failure the transaction can only be aborted</strong>, whether the serializer, the partitioner, a
- * broker, a callback or the offsets caused it. {@link #commit()} then returns the first failure instead of committing
- * only a part of the records. There is one special case: if the cluster does not support
+ * <p><strong>After a failure before the commit, the transaction can only be aborted</strong>, whether the serializer,
+ * the partitioner, a broker, a callback or the offsets caused it. {@link #commit()} then returns the first failure
+ * instead of committing only a part of the records. There is one special case: if the cluster does not support
  * {@link #sendShareAcknowledgementsToTransaction}, the transaction stays usable. If an interceptor throws, Kafka only
  * logs the exception and still sends the record. If an interceptor returns null, the transaction fails.
+ *
+ * <p>After a failed commit, follow the action of the error. A commit without a response cannot be aborted.
  *
  * @param <K> key type
  * @param <V> value type
@@ -99,8 +101,8 @@ public final class Transaction<K, V> {
      *     the returned future reports the rejection. Otherwise a callback that sends again after each failure would
      *     never end
      * @return completes with the partition and offset of the record, or fails with the exception of KafkaProducer.
-     *     Fails with a {@link TxnException} if the record was rejected before it reached KafkaProducer. The callback
-     *     receives the same exception
+     *     Fails with a {@link TxnException} if this transaction rejects the record, or if {@code KafkaProducer.send}
+     *     throws, for example in a serializer. The callback receives the same exception
      */
     public Future<RecordMetadata> send(ProducerRecord<K, V> record, @Nullable Callback callback) {
         SendCallback<K, V> guarded = callback == null ? null : new SendCallback<>(core, this, callback);
@@ -218,8 +220,8 @@ public final class Transaction<K, V> {
      * @param member {@code consumer.shareGroupMetadata()}, read right before this call on the thread that polls
      * @return the acknowledgements that are now part of the transaction. After a failure it can only be aborted. The
      *     error names the partitions that have rejected acknowledgements. {@code InvalidRecordStateException} means
-     *     that the acquisition lock of a record has ended, so another member may have the record. If the cluster does
-     *     not support this call (KIP-1289, a draft, and {@code transaction.version} 2), the result is
+     *     that the acquisition lock of a record has ended, so another member may have the record. This call needs
+     *     brokers with KIP-1289 (a draft) and {@code transaction.version} 2. Without them, the result is
      *     {@link TxnResult.InvalidConfiguration}, and the transaction stays usable. <strong>If you then commit, call
      *     {@code takeBack} and acknowledge the records again</strong>, or the group delivers them again
      */

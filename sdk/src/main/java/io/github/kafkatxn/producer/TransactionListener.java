@@ -10,7 +10,8 @@ import java.util.Optional;
  * <p>The thread that owns the transaction or closes the producer calls these methods, so an implementation must not
  * block. If several producers share a listener, as in a processor or a pool, it must be thread-safe. If it throws, the
  * producer logs the exception and continues. A producer has one open transaction at a time, so the transactional id
- * names the transaction. {@link #onBatchFailed} is the exception to these rules.
+ * names the transaction. In a pool, the thread that has called {@code run} calls {@link #onBatchFailed}, and can call
+ * {@link #onInDoubt}.
  */
 public interface TransactionListener {
 

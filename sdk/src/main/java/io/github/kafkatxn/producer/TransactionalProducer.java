@@ -81,8 +81,9 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
      * Creates a producer that is not connected yet. Call {@link #init()} first.
      *
      * @param settings its settings
-     * @param keySerializer makes the key serializer, which the producer closes
-     * @param valueSerializer makes the value serializer, which the producer closes
+     * @param keySerializer makes a new key serializer. The producer calls its {@code configure} method with the
+     *     producer properties, so put the settings of the serializer there. The producer also closes it
+     * @param valueSerializer makes a new value serializer, which the producer also configures and closes
      * @param <K> key type
      * @param <V> value type
      * @return the producer; the caller closes it
@@ -279,7 +280,9 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
     /**
      * Closes the producer. Aborts an open transaction. If a commit was sent, waits for its response and does not abort.
      * If the broker does not answer in time, this method stops waiting. The broker then aborts an open transaction
-     * after the transaction timeout, or when a producer with the same transactional id is initialised.
+     * after the transaction timeout, or when a producer with the same transactional id is initialised. <strong>A commit
+     * without a response may still take effect.</strong> So a successful close does not tell whether the transaction is
+     * committed.
      *
      * <p>Another thread can still call {@link #recreate()} on a closed producer, and receives a working one. So stop
      * the threads that use this producer before you close it.

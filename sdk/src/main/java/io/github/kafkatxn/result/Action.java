@@ -16,8 +16,9 @@ public enum Action {
      * {@code takeBack}. Then process the same records in the next transaction, before the next poll. The member has
      * lost the records after {@code InvalidRecordStateException}, and if the acknowledgements fail with
      * {@code UnknownMemberIdException}, {@code GroupIdNotFoundException}, {@code UnknownTopicIdException} or
-     * {@code UnknownTopicOrPartitionException}. Then acknowledge the records with {@code RELEASE}, and poll. Do not
-     * release them after other errors, because each delivery counts toward {@code share.delivery.count.limit}.
+     * {@code UnknownTopicOrPartitionException}. In these cases, do not process the records again: acknowledge them with
+     * {@code RELEASE}, and poll. Do not release them after other errors, because each delivery counts toward
+     * {@code share.delivery.count.limit}.
      */
     ABORT_AND_REPLAY,
 

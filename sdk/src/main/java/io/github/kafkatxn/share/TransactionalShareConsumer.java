@@ -279,8 +279,8 @@ public final class TransactionalShareConsumer<K, V> implements AutoCloseable {
     /**
      * Sets the callback for the results of acknowledgements outside of transactions.
      *
-     * @param callback runs inside {@code poll}, {@code commitSync} and {@code close}, on the thread of the caller; must
-     *     not use the consumer. Use null to remove the callback
+     * @param callback runs inside {@code poll}, {@code commitSync}, {@code commitAsync} and {@code close}, on the
+     *     thread of the caller; must not use the consumer. Use null to remove the callback
      */
     public void setAcknowledgementCommitCallback(@Nullable AcknowledgementCommitCallback callback) {
         client.setAcknowledgementCommitCallback(callback);
