@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -137,10 +138,21 @@ final class FailedRecordTracker {
             return message + ". Correct the credentials or the permissions of the serde or the transform. Input: "
                     + record;
         }
-        // Spring looks for the transaction manager only at the first call of a @Transactional method.
-        return cause.getClass().getName().equals("org.springframework.beans.factory.NoUniqueBeanDefinitionException")
+        // Spring creates lazy beans, and looks for the transaction manager, only when the transform needs them.
+        if (isSpring(cause, "BeanCreationException")) {
+            return message
+                    + ". Correct the configuration of this bean. If the record itself causes the failure, throw a"
+                    + " RejectedRecordException instead. Input: " + record;
+        }
+        return isSpring(cause, "NoUniqueBeanDefinitionException")
                 ? message + ". Mark the bean that the transform needs as @Primary. Input: " + record
                 : null;
+    }
+
+    /** {@return whether this is the named exception of Spring's bean factory, or a subclass} */
+    private static boolean isSpring(Throwable cause, String simpleName) {
+        return Stream.<Class<?>>iterate(cause.getClass(), Objects::nonNull, Class::getSuperclass)
+                .anyMatch(type -> type.getName().equals("org.springframework.beans.factory." + simpleName));
     }
 
     /** Warns if the record delays its partition for a noticeable time. */
