@@ -67,7 +67,7 @@ final class GroupIds {
     }
 
     private static void requireNoOtherGroup(String id, String property, @Nullable Object other, String member) {
-        if (other != null && !other.equals(id)) {
+        if (other != null && !other.toString().isBlank() && !other.equals(id)) {
             throw new IllegalArgumentException(
                     "group-id is required, because " + property + " is set. Set the group-id" + " of the processor to "
                             + other + " if the processor replaces " + member + ", otherwise to " + id

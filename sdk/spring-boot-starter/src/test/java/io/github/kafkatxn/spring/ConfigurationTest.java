@@ -127,7 +127,8 @@ class ConfigurationTest {
     @Test
     @WithKafka
     void withoutAnApplicationNameTheGroupIsNamedAfterTheApplicationClass(ReferenceCluster kafka) {
-        var unnamed = application(kafka, PAY).withPropertyValues("spring.application.name=");
+        var unnamed = application(kafka, PAY)
+                .withPropertyValues("spring.application.name=", "spring.kafka.consumer.group-id=");
         assertFails(unnamed, "group-id is required, because spring.application.name is not set");
 
         unnamed.withUserConfiguration(Unnamed.class).run(context -> {
