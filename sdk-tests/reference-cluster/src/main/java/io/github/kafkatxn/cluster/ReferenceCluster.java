@@ -306,7 +306,8 @@ public final class ReferenceCluster implements AutoCloseable {
     /**
      * Waits until a consumer group has committed offsets after all committed records of its topics, or a share group
      * has acknowledged or skipped all of them; see {@link #configureShareGroup}. Throws an {@link AssertionError} after
-     * 60 seconds. If your own producer writes the records, wait for the result of {@code send} first.
+     * 60 seconds. If your own producer writes the records, wait for the result of {@code send} first. Records behind an
+     * open transaction do not count yet.
      *
      * @param group the group id; the group may join later
      * @param topics existing topics that count even before a member subscribes to them. Name them if the members of the
