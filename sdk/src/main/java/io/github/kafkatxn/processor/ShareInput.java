@@ -67,6 +67,9 @@ final class ShareInput implements Input {
      */
     private static final double RELEASE_AFTER = 0.75;
 
+    /** An abort returns before its markers are written. Until then, a broker refuses to renew the locks. */
+    private static final Duration MARKER_DELAY = Duration.ofMillis(500);
+
     private static final String REASONS =
             " times, and no member has acknowledged it. The record may have crashed these members,"
                     + " or they were restarted, lost their connection, or could not renew its lock";
@@ -111,7 +114,7 @@ final class ShareInput implements Input {
     private boolean canRenew = true;
     private boolean renewalTested;
     private long lockedSince = System.nanoTime();
-    private long lockNanos = TimeUnit.MILLISECONDS.toNanos(DEFAULT_LOCK_MILLIS);
+    private volatile long lockNanos = TimeUnit.MILLISECONDS.toNanos(DEFAULT_LOCK_MILLIS);
 
     ShareInput(Lane lane) throws InterruptedException {
         this.lane = lane;
@@ -280,12 +283,7 @@ final class ShareInput implements Input {
                     consumer.acknowledge(record.input, AcknowledgeType.RENEW);
                 }
             }
-            sendAcknowledgements()
-                    .ifPresent(error -> LOG.warn(
-                            "{}: could not renew the locks of records of {}; the group delivers them again: {}",
-                            lane,
-                            error.partitions().keySet(),
-                            error.cause().toString()));
+            sendAcknowledgements().ifPresent(this::renewalFailed);
             for (ConsumerRecord<byte[], byte[]> record : consumer.poll(SHORT_TIMEOUT)) {
                 BufferedRecord known = before.get(RecordId.of(record));
                 // The client returns the same object for a renewed lock. Another object with this offset is a new
@@ -331,8 +329,18 @@ final class ShareInput implements Input {
                             + " share.record.lock.duration.ms; update the brokers to Apache Kafka 4.2 or later",
                     lane);
             drop(List.of(record));
+        } else {
+            error.ifPresent(this::renewalFailed);
         }
         return record;
+    }
+
+    private void renewalFailed(TxnError error) {
+        LOG.warn(
+                "{}: could not renew the locks of records of {}; the group delivers them again: {}",
+                lane,
+                error.partitions().keySet(),
+                error.cause().toString());
     }
 
     /**
@@ -497,6 +505,11 @@ final class ShareInput implements Input {
     /** Takes the records back from the aborted transaction. Releases those whose locks have ended. */
     @Override
     public void notCommitted(TransactionContents batch, TxnError error) throws InterruptedException {
+        Pending pending = inTransaction.get(batch);
+        if (pending != null
+                && System.nanoTime() - pending.lockedSince() > lockNanos * RENEW_AFTER - MARKER_DELAY.toNanos()) {
+            lane.stop.pause(MARKER_DELAY);
+        }
         takeBack(batch, record -> isLost(record, error));
     }
 
