@@ -58,7 +58,7 @@ final class GroupLag {
         if (failedRounds >= ROUNDS_BEFORE_WARNING && warnings.allows(Set.copyOf(failed))) {
             LOG.warn(
                     "{}: no broker has returned the end offsets of {}, so their lag is not up to date."
-                            + " Check that these partitions have a leader",
+                            + " Check that the brokers respond, and that these partitions have a leader",
                     lane,
                     failed);
         }

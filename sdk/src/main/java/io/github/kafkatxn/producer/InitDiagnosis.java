@@ -102,7 +102,7 @@ final class InitDiagnosis {
         if (nodes == null || nodes.isEmpty()) {
             return new InitDiagnosis(
                     "No broker answers at bootstrap.servers=" + servers
-                            + ". Check the addresses, the network and security.protocol.",
+                            + " within a few seconds. If this repeats, check the addresses, the network and security.protocol.",
                     false);
         }
         return new InitDiagnosis(
