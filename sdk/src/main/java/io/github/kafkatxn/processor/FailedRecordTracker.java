@@ -44,6 +44,8 @@ final class FailedRecordTracker {
     /** The memory of one stack frame. A dead letter keeps its exception until the commit. */
     private static final int FRAME_BYTES = 100;
 
+    private static final String SPRING_BEANS = "org.springframework.beans.factory.";
+
     private final Lane lane;
     private final Settings settings;
     private final TransformQueue transforms;
@@ -124,6 +126,14 @@ final class FailedRecordTracker {
             retryLater(record, retryDelay(record), false);
             return false;
         }
+        Throwable mistake = rejected ? null : Causes.find(thrown, FailedRecordTracker::isMistakeOfApplication);
+        if (mistake != null) {
+            String message = StopReason.withoutPeriod(mistake.getMessage())
+                    + ". Correct this bean or class. If the record itself"
+                    + " causes the failure, throw a RejectedRecordException instead. Input: " + record;
+            lane.stop(StopReason.of(Kind.CONFIGURATION, message, thrown));
+            return false;
+        }
         return giveUp(record, thrown);
     }
 
@@ -138,21 +148,27 @@ final class FailedRecordTracker {
             return message + ". Correct the credentials or the permissions of the serde or the transform. Input: "
                     + record;
         }
-        // Spring creates lazy beans, and looks for the transaction manager, only when the transform needs them.
-        if (isSpring(cause, "BeanCreationException")) {
-            return message
-                    + ". Correct the configuration of this bean. If the record itself causes the failure, throw a"
-                    + " RejectedRecordException instead. Input: " + record;
-        }
-        return isSpring(cause, "NoUniqueBeanDefinitionException")
+        // Spring looks for the transaction manager only at the first call of a @Transactional method.
+        return is(cause, SPRING_BEANS + "NoUniqueBeanDefinitionException")
                 ? message + ". Mark the bean that the transform needs as @Primary. Input: " + record
                 : null;
     }
 
-    /** {@return whether this is the named exception of Spring's bean factory, or a subclass} */
-    private static boolean isSpring(Throwable cause, String simpleName) {
+    /** {@return whether the exception shows a mistake in the application that would fail other records too} */
+    private static boolean isMistakeOfApplication(Throwable cause) {
+        // A record can contain the name of a bean, so a lookup by another name may fail because of the record.
+        boolean missingBean = is(cause, SPRING_BEANS + "NoSuchBeanDefinitionException")
+                && String.valueOf(cause.getMessage()).matches("(?s)No qualifying bean.*|.*TransactionManager.*");
+        return missingBean
+                || is(cause, SPRING_BEANS + "BeanCreationException")
+                || is(cause, "com.fasterxml.jackson.databind.exc.InvalidDefinitionException")
+                || is(cause, "tools.jackson.databind.exc.InvalidDefinitionException");
+    }
+
+    /** {@return whether the exception has the class with this name, or a subclass} */
+    private static boolean is(Throwable cause, String className) {
         return Stream.<Class<?>>iterate(cause.getClass(), Objects::nonNull, Class::getSuperclass)
-                .anyMatch(type -> type.getName().equals("org.springframework.beans.factory." + simpleName));
+                .anyMatch(type -> type.getName().equals(className));
     }
 
     /** Warns if the record delays its partition for a noticeable time. */
@@ -237,7 +253,7 @@ final class FailedRecordTracker {
     /** Marks the records of a failed batch, so that the lane retries them one by one. */
     void batchFailed(List<BufferedRecord> batch, Throwable thrown) {
         LOG.warn(
-                "{}: could not process a batch of {} records that starts at {}; trying them one by one. Reason: {}",
+                "{}: could not process a batch of {} records that starts at {}; trying them one by one. After an outage, they form batches again. Reason: {}",
                 lane,
                 batch.size(),
                 batch.get(0),

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.jdbc.JdbcTransform;
 import io.github.kafkatxn.spring.ProcessorStatus.State;
-import java.net.URI;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
@@ -22,7 +21,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
-import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -105,17 +103,6 @@ class DataSourcesTest {
 
         assertStops(failsOnceAfter(first, first, () -> beans.getBean(TransactionManager.class)), "as @Primary");
     }
-
-    @Test
-    void aLazyBeanThatSpringCannotCreateStopsTheProcessor() {
-        var beans = new DefaultListableBeanFactory();
-        beans.registerBeanDefinition("mail", new RootBeanDefinition(Mail.class));
-
-        assertStops(
-                failsOnceAfter(first, first, () -> beans.getBean("mail")), "Correct the configuration of this bean");
-    }
-
-    record Mail(URI server) {}
 
     @Test
     void aTemplateWithAnotherDataSourceStopsBeforeTheRetry() {

@@ -1,0 +1,89 @@
+package io.github.kafkatxn.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.StopReason;
+import io.github.kafkatxn.processor.Topic;
+import java.net.URI;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.transaction.TransactionManager;
+import tools.jackson.databind.json.JsonMapper;
+
+/** A mistake in the beans or classes of an application fails every record, so it must cause no dead letter. */
+@WithKafka
+class ApplicationMistakesTest {
+    private static final Topic<String, String> ORDERS = Topic.of("orders", Serdes::String, Serdes::String);
+
+    record Mail(URI server) {}
+
+    private static DefaultListableBeanFactory beans() {
+        var beans = new DefaultListableBeanFactory();
+        beans.registerBeanDefinition("mail", new RootBeanDefinition(Mail.class));
+        return beans;
+    }
+
+    static Stream<Runnable> mistakes() {
+        return Stream.of(
+                () -> beans().getBean("mail"),
+                () -> beans().getBean(URI.class),
+                () -> BeanFactoryAnnotationUtils.qualifiedBeanOfType(beans(), TransactionManager.class, "orders"),
+                () -> new JsonMapper().readValue("{}", Runnable.class));
+    }
+
+    @ParameterizedTest
+    @MethodSource("mistakes")
+    void aMistakeStopsTheProcessor(Runnable mistake, ReferenceCluster kafka) throws InterruptedException {
+        try (var processor = start(kafka, mistake)) {
+            assertThat(processor.awaitStop(Duration.ofSeconds(60)))
+                    .map(StopReason::kind)
+                    .contains(StopReason.Kind.CONFIGURATION);
+        }
+        assertThat(kafka.records("dead")).isEmpty();
+    }
+
+    @Test
+    void aBeanThatFailsOnceStopsNothing(ReferenceCluster kafka) {
+        AtomicInteger calls = new AtomicInteger();
+        try (var processor = start(kafka, () -> {
+            if (calls.incrementAndGet() == 1) {
+                beans().getBean("mail");
+            }
+        })) {
+            kafka.awaitLagZero("shop");
+            assertThat(processor.stopReason()).isEmpty();
+        }
+        assertThat(kafka.records("dead")).isEmpty();
+    }
+
+    @Test
+    void aRecordThatNamesAnUnknownBeanBecomesADeadLetter(ReferenceCluster kafka) {
+        try (var processor = start(kafka, () -> beans().getBean("refund"))) {
+            kafka.awaitLagZero("shop");
+            assertThat(processor.stopReason()).isEmpty();
+        }
+        assertThat(kafka.records("dead")).hasSize(1);
+    }
+
+    private static ExactlyOnceProcessor start(ReferenceCluster kafka, Runnable transform) {
+        kafka.createTopics("orders", "dead");
+        kafka.produce("orders", "a", "1");
+        var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "shop")
+                .on(ORDERS, (order, outputs) -> transform.run())
+                .deadLetterTopic("dead")
+                .build();
+        processor.start();
+        return processor;
+    }
+}
