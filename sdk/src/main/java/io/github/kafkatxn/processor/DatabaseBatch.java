@@ -95,7 +95,10 @@ final class DatabaseBatch<K, V> {
         return all;
     }
 
-    /** Calls the application and commits. Returns nothing if the lane has stopped or interrupted the application. */
+    /**
+     * Calls the application and commits. Returns nothing if the lane is giving up the partition, or has interrupted the
+     * application.
+     */
     private List<StoredOutputs> apply(DatabaseTransaction<K, V> transaction) throws Exception {
         if (first.deadLetter != null) {
             return commit(transaction, List.of(new StoredOutputs(first.input.offset(), true, first.outputs)));

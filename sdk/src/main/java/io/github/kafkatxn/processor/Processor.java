@@ -183,10 +183,10 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     }
 
     /**
-     * Asks the processor to stop, and returns immediately. The processor starts no more transforms, except for records
-     * that a share consumer is just fetching. It lets running transforms end, commits their outputs and closes its
-     * clients. After half of the {@linkplain ProcessorBuilder#shutdownTimeout shutdown timeout} it interrupts
-     * transforms that still run, and discards their outputs.
+     * Asks the processor to stop, and returns immediately. The processor starts no more transforms. In a share group,
+     * it may still start some for the records of a running poll. It lets running transforms end, commits their outputs
+     * and closes its clients. After half of the {@linkplain ProcessorBuilder#shutdownTimeout shutdown timeout} it
+     * interrupts transforms that still run, and discards their outputs.
      */
     public final void stop() {
         stop(StopReason.requested());

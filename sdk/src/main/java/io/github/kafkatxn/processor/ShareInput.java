@@ -67,7 +67,7 @@ final class ShareInput implements Input {
      */
     private static final double RELEASE_AFTER = 0.75;
 
-    /** An abort returns before its markers are written. Until then, a broker refuses to renew the locks. */
+    /** An abort returns before its markers are written. A broker refuses to renew the locks until it has the marker. */
     private static final Duration MARKER_DELAY = Duration.ofMillis(500);
 
     private static final String REASONS =
