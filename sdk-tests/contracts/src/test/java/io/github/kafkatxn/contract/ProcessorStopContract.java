@@ -71,7 +71,10 @@ abstract class ProcessorStopContract extends ProcessorContract {
         await(busy);
         processor.stop();
         stopping.countDown();
-        eventually("the commit").until(() -> committedRecords(topics) >= 8);
+        eventually("the commit")
+                .until(() -> probe().committedOffset(topics.group(), topics.partition(0))
+                                .orElse(0L)
+                        >= 8);
         committed.countDown();
 
         assertThat(awaitStop(processor).isRequested()).isTrue();
