@@ -79,6 +79,7 @@ class ShareLocksTest {
             eventually("two renewals, or a second delivery")
                     .until(() -> acknowledgements.hits() >= 2 || transforms.get() > 1);
             aborts.remove();
+            acknowledgements.remove();
 
             awaitShareLagZero(topics);
             assertThat(transforms).hasValue(1);
@@ -89,8 +90,13 @@ class ShareLocksTest {
             Topics topics = shareTopics(1);
             configureGroup(topics, Duration.ofSeconds(6));
             feed(topics, 0, 1);
-            target.cluster().faults().on(ApiKey.SHARE_ACKNOWLEDGE).everyTime().closeBeforeHandling();
-            target.cluster().faults().on(ApiKey.PRODUCE).everyTime().answerWith(Errors.NOT_ENOUGH_REPLICAS);
+            FaultRule renewals = target.cluster()
+                    .faults()
+                    .on(ApiKey.SHARE_ACKNOWLEDGE)
+                    .everyTime()
+                    .closeBeforeHandling();
+            FaultRule outputs =
+                    target.cluster().faults().on(ApiKey.PRODUCE).everyTime().answerWith(Errors.NOT_ENOUGH_REPLICAS);
             try (CapturedLog log = new CapturedLog()) {
                 start(settings(topics)
                         .maxDeliveries(2)
@@ -100,6 +106,9 @@ class ShareLocksTest {
                 eventually("the error")
                         .until(() -> !log.lines("the dead letters of [" + topics.partition(0) + " offset 0]")
                                 .isEmpty());
+            } finally {
+                renewals.remove();
+                outputs.remove();
             }
         }
 
