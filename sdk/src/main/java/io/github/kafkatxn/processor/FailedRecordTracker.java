@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -43,8 +42,6 @@ final class FailedRecordTracker {
 
     /** The memory of one stack frame. A dead letter keeps its exception until the commit. */
     private static final int FRAME_BYTES = 100;
-
-    private static final String SPRING_BEANS = "org.springframework.beans.factory.";
 
     private final Lane lane;
     private final Settings settings;
@@ -126,12 +123,9 @@ final class FailedRecordTracker {
             retryLater(record, retryDelay(record), false);
             return false;
         }
-        Throwable mistake = rejected ? null : Causes.find(thrown, FailedRecordTracker::isMistakeOfApplication);
+        String mistake = rejected ? null : ApplicationMistakes.describe(thrown);
         if (mistake != null) {
-            String message = StopReason.withoutPeriod(mistake.getMessage())
-                    + ". Correct this bean or class. If the record itself"
-                    + " causes the failure, throw a RejectedRecordException instead. Input: " + record;
-            lane.stop(StopReason.of(Kind.CONFIGURATION, message, thrown));
+            lane.stop(StopReason.of(Kind.CONFIGURATION, mistake + ". Input: " + record, thrown));
             return false;
         }
         return giveUp(record, thrown);
@@ -142,33 +136,11 @@ final class FailedRecordTracker {
         String message = StopReason.withoutPeriod(cause.getMessage());
         if (cause instanceof SerdeException) {
             return message + ". Correct the serde, or the properties of the consumers and producers";
-        } else if (rejected) {
-            return null;
-        } else if (cause instanceof AuthenticationException || cause instanceof AuthorizationException) {
-            return message + ". Correct the credentials or the permissions of the serde or the transform. Input: "
-                    + record;
         }
-        // Spring looks for the transaction manager only at the first call of a @Transactional method.
-        return is(cause, SPRING_BEANS + "NoUniqueBeanDefinitionException")
-                ? message + ". Mark the bean that the transform needs as @Primary. Input: " + record
+        return !rejected && (cause instanceof AuthenticationException || cause instanceof AuthorizationException)
+                ? message + ". Correct the credentials or the permissions of the serde or the transform. Input: "
+                        + record
                 : null;
-    }
-
-    /** {@return whether the exception shows a mistake in the application that would fail other records too} */
-    private static boolean isMistakeOfApplication(Throwable cause) {
-        // A record can contain the name of a bean, so a lookup by another name may fail because of the record.
-        boolean missingBean = is(cause, SPRING_BEANS + "NoSuchBeanDefinitionException")
-                && String.valueOf(cause.getMessage()).matches("(?s)No qualifying bean.*|.*TransactionManager.*");
-        return missingBean
-                || is(cause, SPRING_BEANS + "BeanCreationException")
-                || is(cause, "com.fasterxml.jackson.databind.exc.InvalidDefinitionException")
-                || is(cause, "tools.jackson.databind.exc.InvalidDefinitionException");
-    }
-
-    /** {@return whether the exception has the class with this name, or a subclass} */
-    private static boolean is(Throwable cause, String className) {
-        return Stream.<Class<?>>iterate(cause.getClass(), Objects::nonNull, Class::getSuperclass)
-                .anyMatch(type -> type.getName().equals(className));
     }
 
     /** Warns if the record delays its partition for a noticeable time. */

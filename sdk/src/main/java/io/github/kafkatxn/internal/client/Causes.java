@@ -1,6 +1,7 @@
 package io.github.kafkatxn.internal.client;
 
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -28,5 +29,11 @@ public final class Causes {
         return root == thrown || text.contains(Objects.requireNonNullElse(root.getMessage(), root.toString()))
                 ? text
                 : text + "; root cause: " + root;
+    }
+
+    /** {@return whether the exception has one of these classes, or a subclass} For libraries that may be absent. */
+    public static boolean isInstance(Throwable exception, Set<String> classNames) {
+        return Stream.<Class<?>>iterate(exception.getClass(), Objects::nonNull, Class::getSuperclass)
+                .anyMatch(type -> classNames.contains(type.getName()));
     }
 }

@@ -7,7 +7,6 @@ import java.net.UnknownHostException;
 import java.net.http.HttpTimeoutException;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -99,7 +98,7 @@ public final class OutageExceptions {
                 || MESSAGES.matcher(exception.getClass().getName() + ": " + exception.getMessage())
                         .lookingAt()
                 || isAwsOutage(exception)
-                || isInstance(exception, OTHER_LIBRARIES)
+                || Causes.isInstance(exception, OTHER_LIBRARIES)
                 || isSpringDataOutage(exception)
                 || (exception instanceof IOException && isHttpClientOutage(exception))
                 || (exception instanceof SQLException sql && SqlFailures.isOutage(sql));
@@ -128,7 +127,7 @@ public final class OutageExceptions {
         Object result = null;
         if (exception.getClass().getSimpleName().equals("RestClientException")) {
             result = call(exception, "getStatus");
-        } else if (isInstance(exception, Set.of("com.microsoft.kiota.ApiException"))
+        } else if (Causes.isInstance(exception, Set.of("com.microsoft.kiota.ApiException"))
                 && callers(exception).anyMatch(name -> name.startsWith("io.apicurio."))) {
             result = call(exception, "getResponseStatusCode");
         }
@@ -136,7 +135,7 @@ public final class OutageExceptions {
     }
 
     private static boolean isAwsOutage(Throwable exception) {
-        return isInstance(exception, Set.of("software.amazon.awssdk.core.exception.SdkServiceException"))
+        return Causes.isInstance(exception, Set.of("software.amazon.awssdk.core.exception.SdkServiceException"))
                 && (Boolean.TRUE.equals(call(exception, "isThrottlingException"))
                         || (call(exception, "statusCode") instanceof Integer status && status >= 502 && status <= 504));
     }
@@ -156,11 +155,7 @@ public final class OutageExceptions {
 
     /** For SQL, the state decides, because Spring also uses these classes for some errors that a record causes. */
     private static boolean isSpringDataOutage(Throwable exception) {
-        return isInstance(exception, SPRING_DATA) && Causes.of(exception).noneMatch(SQLException.class::isInstance);
-    }
-
-    private static boolean isInstance(Throwable exception, Set<String> classNames) {
-        return Stream.<Class<?>>iterate(exception.getClass(), Objects::nonNull, Class::getSuperclass)
-                .anyMatch(type -> classNames.contains(type.getName()));
+        return Causes.isInstance(exception, SPRING_DATA)
+                && Causes.of(exception).noneMatch(SQLException.class::isInstance);
     }
 }

@@ -1,0 +1,46 @@
+package io.github.kafkatxn.processor;
+
+import io.github.kafkatxn.internal.client.Causes;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Recognises exceptions of Spring and Jackson that show a mistake in the application. Such a mistake would turn every
+ * record into a dead letter. These libraries are no dependencies, so this class compares class names.
+ */
+final class ApplicationMistakes {
+    private static final Set<String> AMBIGUOUS_BEAN =
+            Set.of("org.springframework.beans.factory.NoUniqueBeanDefinitionException");
+    private static final Set<String> MISSING_BEAN =
+            Set.of("org.springframework.beans.factory.NoSuchBeanDefinitionException");
+    private static final Set<String> INVALID_DEFINITION = Set.of(
+            "org.springframework.beans.factory.BeanCreationException",
+            "com.fasterxml.jackson.databind.exc.InvalidDefinitionException",
+            "tools.jackson.databind.exc.InvalidDefinitionException");
+
+    private ApplicationMistakes() {}
+
+    /** {@return the mistake that an exception or one of its causes shows, and how to correct it; or null} */
+    static @Nullable String describe(Throwable thrown) {
+        Throwable ambiguous = Causes.find(thrown, cause -> Causes.isInstance(cause, AMBIGUOUS_BEAN));
+        if (ambiguous != null) {
+            return StopReason.withoutPeriod(ambiguous.getMessage())
+                    + ". Mark the bean that the transform needs as @Primary";
+        }
+        Throwable mistake =
+                Causes.find(thrown, cause -> isMissingBean(cause) || Causes.isInstance(cause, INVALID_DEFINITION));
+        return mistake == null
+                ? null
+                : StopReason.withoutPeriod(mistake.getMessage()) + ". Correct this bean or class. If the record itself"
+                        + " causes the failure, throw a RejectedRecordException instead";
+    }
+
+    /**
+     * A record can contain the name of a bean, so only a lookup by type counts. Spring also looks for a transaction
+     * manager by name, at the first call of a transactional method.
+     */
+    private static boolean isMissingBean(Throwable cause) {
+        return Causes.isInstance(cause, MISSING_BEAN)
+                && String.valueOf(cause.getMessage()).matches("(?s)No qualifying bean.*|.*TransactionManager.*");
+    }
+}
