@@ -37,10 +37,6 @@ final class LeaderEpochs {
         return new EpochEnd(floor == null ? epoch : floor, higher.getValue());
     }
 
-    Optional<Integer> latest() {
-        return starts.isEmpty() ? Optional.empty() : Optional.of(starts.lastKey());
-    }
-
     /** Returns the epoch of the first offset in the log; empty if it is unknown. */
     Optional<Integer> earliest(long startOffset) {
         return Optional.ofNullable(starts.firstEntry())

@@ -171,11 +171,6 @@ public final class PartitionLog {
         return epochs.earliest(startOffset);
     }
 
-    /** {@return the latest leader epoch; empty if the partition never had a leader} */
-    public Optional<Integer> latestLeaderEpoch() {
-        return epochs.latest();
-    }
-
     /**
      * Finds the first record whose timestamp is not older than the given one.
      *
