@@ -41,8 +41,8 @@ import org.slf4j.LoggerFactory;
  * One open transaction of a {@link TransactionalProducer}.
  *
  * <p>Only the thread that began the transaction may use it, until the transaction has ended. A call from another
- * thread, from a send callback or after the end is rejected. If {@code send} is rejected while the transaction is open,
- * the transaction can only be aborted.
+ * thread, from a send callback or after the end is rejected. If records, offsets or acknowledgements are rejected while
+ * the transaction is open, the transaction can only be aborted.
  *
  * <p><strong>After a failure before the commit, the transaction can only be aborted</strong>, whether the serializer,
  * the partitioner, a broker, a callback or the offsets caused it. {@link #commit()} then returns the first failure
@@ -112,10 +112,7 @@ public final class Transaction<K, V> {
                 // Applications often ignore the future, and a running commit does not report this record.
                 LOG.warn("{}: a record for {} was not sent: {}", transactionalId(), record.topic(), refused.message());
             }
-            if (core.isCurrent(this) && core.state() == ProducerState.IN_TRANSACTION) {
-                // Another thread or a callback has sent the record. Without it, the transaction would be incomplete.
-                fail(refused);
-            }
+            failIfOpen(refused);
             return rejected(record, guarded, refused);
         }
         flushed = false;
@@ -175,7 +172,7 @@ public final class Transaction<K, V> {
     public TxnResult<Map<TopicPartition, OffsetAndMetadata>> sendOffsetsToTransaction(
             Map<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata group, Map<String, Uuid> topicIds) {
         TxnError refused = refusal(Operation.SEND_OFFSETS);
-        return refused != null ? TxnResult.failure(refused) : inputs.offsets(offsets, group, topicIds);
+        return refused != null ? rejectedInputs(refused) : inputs.offsets(offsets, group, topicIds);
     }
 
     /**
@@ -206,7 +203,7 @@ public final class Transaction<K, V> {
             Supplier<Optional<ConsumerGroupMetadata>> group,
             Map<String, Uuid> topicIds) {
         TxnError refused = refusal(Operation.SEND_OFFSETS);
-        return refused != null ? TxnResult.failure(refused) : inputs.offsets(offsets, group, topicIds);
+        return refused != null ? rejectedInputs(refused) : inputs.offsets(offsets, group, topicIds);
     }
 
     /**
@@ -228,7 +225,7 @@ public final class Transaction<K, V> {
     public TxnResult<ShareAcknowledgements> sendShareAcknowledgementsToTransaction(
             ShareAcknowledgements acknowledgements, ShareGroupMetadata member) {
         TxnError refused = refusal(Operation.SEND_SHARE_ACKNOWLEDGEMENTS);
-        return refused != null ? TxnResult.failure(refused) : inputs.acknowledgements(acknowledgements, member);
+        return refused != null ? rejectedInputs(refused) : inputs.acknowledgements(acknowledgements, member);
     }
 
     /**
@@ -272,8 +269,8 @@ public final class Transaction<K, V> {
      * transaction, this call succeeds.
      *
      * @return success after the abort. {@code RETRY_CALL} if the response did not arrive in time; after the third
-     *     unanswered abort, the action is {@code RECREATE}. After any other failure, create a new producer with the
-     *     same transactional id, which ends the transaction. Never {@link TxnResult.Abortable}
+     *     unanswered abort, the action is {@code RECREATE}. After any other failure, follow the action of the error.
+     *     Never {@link TxnResult.Abortable}
      */
     public TxnResult<TransactionStats> abort() {
         TxnError refused = end.abortedByCommit() ? null : refusal(Operation.ABORT);
@@ -296,6 +293,22 @@ public final class Transaction<K, V> {
         boolean ofInvalidRecord = error.recordLevel() && !isCausedByAnotherRecord(error);
         return Objects.requireNonNull(failure.updateAndGet(
                 first -> first == null || (ofInvalidRecord && isCausedByAnotherRecord(first)) ? explained : first));
+    }
+
+    /** Another thread or a callback has tried to add something. Without it, the transaction would be incomplete. */
+    private void failIfOpen(TxnError refused) {
+        if (core.isCurrent(this) && core.state() == ProducerState.IN_TRANSACTION) {
+            fail(refused);
+        }
+    }
+
+    private <T> TxnResult<T> rejectedInputs(TxnError refused) {
+        if (!core.isCurrent(this) || failure.get() == null) {
+            // Applications often ignore the result, and a running commit does not report this call.
+            LOG.warn("{}: {}", transactionalId(), refused.message());
+        }
+        failIfOpen(refused);
+        return TxnResult.failure(refused);
     }
 
     /** If the transaction has timed out, adds its age to the error. Any thread may call this. */

@@ -6,10 +6,7 @@ import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.util.Map;
 
-/**
- * Errors of calls that are rejected before a request is sent. Such a call changes nothing, and the open transaction
- * stays usable.
- */
+/** Errors of calls that are rejected before a request is sent. */
 final class UsageErrors {
     private UsageErrors() {}
 

@@ -1,5 +1,7 @@
 package io.github.kafkatxn.contract;
 
+import static io.github.kafkatxn.contract.Calls.error;
+import static io.github.kafkatxn.contract.Calls.groupMetadata;
 import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,8 +10,11 @@ import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.TxnResult;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -54,6 +59,20 @@ class IncompleteTransactionsTest extends ProducerContract {
         eventually("the callback").until(called::isDone);
 
         assertAllOrNothing(transaction, out);
+    }
+
+    /** Without its offsets, the input would be processed again. */
+    @Test
+    void commitFailsIfOffsetsOfAnotherThreadWereRejected() {
+        String out = topic("out");
+        Transaction<String, String> transaction = beginWithRecord(ready(settings()), out, "debit");
+        var offsets = Map.of(new TopicPartition(topic("in"), 0), new OffsetAndMetadata(1));
+        CompletableFuture.runAsync(() -> transaction.sendOffsetsToTransaction(offsets, groupMetadata("bank", -1, "")))
+                .join();
+
+        assertThat(error(transaction.commit()).message()).contains("does not own");
+        transaction.abort().orElseThrow();
+        assertThat(probe().committedValues(out)).isEmpty();
     }
 
     private void assertAllOrNothing(Transaction<String, String> transaction, String topic) {
