@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,10 +14,15 @@ final class ApplicationMistakes {
             Set.of("org.springframework.beans.factory.NoUniqueBeanDefinitionException");
     private static final Set<String> MISSING_BEAN =
             Set.of("org.springframework.beans.factory.NoSuchBeanDefinitionException");
+    private static final Set<String> BROKEN_BEAN = Set.of("org.springframework.beans.factory.BeanCreationException");
     private static final Set<String> INVALID_DEFINITION = Set.of(
-            "org.springframework.beans.factory.BeanCreationException",
             "com.fasterxml.jackson.databind.exc.InvalidDefinitionException",
             "tools.jackson.databind.exc.InvalidDefinitionException");
+
+    /** Jackson also throws an InvalidDefinitionException for some invalid records, but with other messages. */
+    private static final Pattern UNMAPPABLE_CLASS = Pattern.compile("Cannot construct instance of \\S+ \\(no Creators"
+            + "|No serializer found|Cannot find a \\(Map\\) Key deserializer|Invalid type definition|Conflicting "
+            + "|(Java 8|Joda) \\S+ type \\S+ not supported by default");
 
     private ApplicationMistakes() {}
 
@@ -27,12 +33,20 @@ final class ApplicationMistakes {
             return StopReason.withoutPeriod(ambiguous.getMessage())
                     + ". Mark the bean that the transform needs as @Primary";
         }
-        Throwable mistake =
-                Causes.find(thrown, cause -> isMissingBean(cause) || Causes.isInstance(cause, INVALID_DEFINITION));
-        return mistake == null
-                ? null
-                : StopReason.withoutPeriod(mistake.getMessage()) + ". Correct this bean or class. If the record itself"
-                        + " causes the failure, throw a RejectedRecordException instead";
+        Throwable mistake = Causes.find(
+                thrown,
+                cause -> isMissingBean(cause) || Causes.isInstance(cause, BROKEN_BEAN) || isUnmappableClass(cause));
+        if (mistake == null) {
+            return null;
+        }
+        return Causes.withRoot(StopReason.withoutPeriod(mistake.getMessage()), mistake)
+                + ". Correct this bean or class. If the record itself causes the failure, throw a"
+                + " RejectedRecordException instead";
+    }
+
+    private static boolean isUnmappableClass(Throwable cause) {
+        return Causes.isInstance(cause, INVALID_DEFINITION)
+                && UNMAPPABLE_CLASS.matcher(String.valueOf(cause.getMessage())).lookingAt();
     }
 
     /**

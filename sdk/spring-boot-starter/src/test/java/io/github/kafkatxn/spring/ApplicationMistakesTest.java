@@ -28,6 +28,10 @@ class ApplicationMistakesTest {
 
     record Mail(URI server) {}
 
+    static final class Customer {
+        public Object referredBy = this;
+    }
+
     private static DefaultListableBeanFactory beans() {
         var beans = new DefaultListableBeanFactory();
         beans.registerBeanDefinition("mail", new RootBeanDefinition(Mail.class));
@@ -67,9 +71,15 @@ class ApplicationMistakesTest {
         assertThat(kafka.records("dead")).isEmpty();
     }
 
-    @Test
-    void aRecordThatNamesAnUnknownBeanBecomesADeadLetter(ReferenceCluster kafka) {
-        try (var processor = start(kafka, () -> beans().getBean("refund"))) {
+    /** The record names an unknown bean, or its data makes Jackson throw an InvalidDefinitionException. */
+    static Stream<Runnable> invalidRecords() {
+        return Stream.of(() -> beans().getBean("refund"), () -> new JsonMapper().writeValueAsString(new Customer()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("invalidRecords")
+    void anInvalidRecordWithTheSameExceptionBecomesADeadLetter(Runnable failure, ReferenceCluster kafka) {
+        try (var processor = start(kafka, failure)) {
             kafka.awaitLagZero("shop");
             assertThat(processor.stopReason()).isEmpty();
         }
