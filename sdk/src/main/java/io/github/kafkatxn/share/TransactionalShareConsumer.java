@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
-import org.apache.kafka.clients.consumer.AcknowledgementCommitCallback;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -136,27 +135,18 @@ public final class TransactionalShareConsumer<K, V> implements AutoCloseable {
      * Subscribes to topics and replaces the earlier subscription. Does not block. The group assigns partitions during
      * later polls.
      *
-     * @param topics the names of the topics; an empty collection has the effect of {@link #unsubscribe()}
+     * @param topics the names of the topics; with an empty collection, the consumer leaves the group, which blocks at
+     *     most {@code default.api.timeout.ms}
      */
     public void subscribe(Collection<String> topics) {
         client.subscribe(topics);
     }
 
-    /** {@return the names of the subscribed topics} */
-    public Set<String> subscription() {
-        return client.subscription();
-    }
-
-    /** Leaves the group. Blocks at most {@code default.api.timeout.ms}. */
-    public void unsubscribe() {
-        client.unsubscribe();
-    }
-
     /**
      * Fetches records. This member then has them for the duration of the acquisition lock. Before that, the consumer
-     * sends all acknowledgements that were not taken for a transaction. If this call throws a
-     * {@code RecordDeserializationException}, the Kafka client can drop these acknowledgements, so send them with
-     * {@link #commitSync} first.
+     * sends all acknowledgements that were not taken for a transaction, but does not report their errors. If this call
+     * throws a {@code RecordDeserializationException}, the Kafka client can drop these acknowledgements, so send them
+     * with {@link #commitSync} first.
      *
      * @param timeout the longest wait for records
      * @return the records, or none after the timeout. If you have renewed locks, only the records of these locks
@@ -265,25 +255,6 @@ public final class TransactionalShareConsumer<K, V> implements AutoCloseable {
         Map<TopicIdPartition, Optional<KafkaException>> errors = client.commitSync(timeout);
         renewals.clear();
         return errors;
-    }
-
-    /**
-     * Sends all acknowledgements that were not taken for a transaction. Does not block. Only the
-     * {@linkplain #setAcknowledgementCommitCallback callback} receives the result.
-     */
-    public void commitAsync() {
-        client.commitAsync();
-        renewals.clear();
-    }
-
-    /**
-     * Sets the callback for the results of acknowledgements outside of transactions.
-     *
-     * @param callback runs inside {@code poll}, {@code commitSync}, {@code commitAsync} and {@code close}, on the
-     *     thread of the caller; must not use the consumer. Use null to remove the callback
-     */
-    public void setAcknowledgementCommitCallback(@Nullable AcknowledgementCommitCallback callback) {
-        client.setAcknowledgementCommitCallback(callback);
     }
 
     /**
