@@ -30,7 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
  *   <li>High-cardinality key values: {@code transactional.id} and {@code records}.
  *   <li>Events: {@code retry} for every repeated call, {@code commit.in.doubt} for every commit that no broker has
  *       answered in time.
- *   <li>The error is the exception because of which the transaction was not committed.
+ *   <li>The error is the failure of the transaction. An abandoned transaction may still be committed.
  * </ul>
  *
  * <p>The observation is not the current one of the thread, because another thread may end the transaction. An

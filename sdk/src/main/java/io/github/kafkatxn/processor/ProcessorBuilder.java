@@ -122,7 +122,7 @@ public final class ProcessorBuilder<P extends Processor> {
     /**
      * Writes records that cannot be processed to this topic, and continues. Without it the processor stops at such a
      * record. A {@link ShareProcessor} requires it. The dead letter and the offset of the record are committed in the
-     * same transaction.
+     * same transaction. With {@link #atLeastOnce()}, a dead letter can exist twice.
      *
      * <p>A dead letter has the key, value and headers that were read, followed by these headers. Their values are UTF-8
      * text, shortened or omitted if the record would otherwise exceed {@code max.request.size}.
@@ -181,7 +181,7 @@ public final class ProcessorBuilder<P extends Processor> {
     /**
      * How many transforms a lane runs at the same time, default 1. Records with the same key in the same partition are
      * transformed one after the other, unless {@link #parallelism(int, TransformOrder)} has set another order. Records
-     * of different topics never wait for each other.
+     * of different topics have no order.
      *
      * @param transforms from 1 to 10000
      * @return this

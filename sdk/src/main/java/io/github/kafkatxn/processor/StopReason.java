@@ -27,7 +27,9 @@ public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
          * interrupted.
          */
         REQUESTED,
-        /** A setting, a permission or a topic has to be changed; the message names it. */
+        /**
+         * A setting, a permission, a topic, a table or the application's code must be changed; the message names it.
+         */
         CONFIGURATION,
         /** Another running processor uses the same {@link ProcessorBuilder#instance}. */
         DUPLICATE_INSTANCE_NAME,

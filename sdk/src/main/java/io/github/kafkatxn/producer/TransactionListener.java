@@ -21,7 +21,10 @@ public interface TransactionListener {
         COMMITTED,
         /** The coordinator has aborted the transaction. */
         ABORTED,
-        /** The producer can no longer be used. The next producer with this transactional id ends the transaction. */
+        /**
+         * The producer can no longer be used. The next producer with this transactional id ends the transaction.
+         * <strong>If this producer has sent a commit, the transaction may be committed.</strong>
+         */
         ABANDONED
     }
 
@@ -54,7 +57,7 @@ public interface TransactionListener {
      * @param transactionalId the producer's id
      * @param outcome how it ended
      * @param stats the number of its records and input partitions, and its duration
-     * @param error why it was not committed
+     * @param error its failure, if there was one; can be empty for {@link Outcome#ABANDONED}
      */
     default void onEnd(String transactionalId, Outcome outcome, TransactionStats stats, Optional<TxnError> error) {}
 

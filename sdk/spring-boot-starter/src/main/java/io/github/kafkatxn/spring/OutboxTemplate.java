@@ -65,7 +65,8 @@ public final class OutboxTemplate {
                                         + " Call it in a @Transactional method that uses the JdbcTransactionManager or"
                                         + " JpaTransactionManager bean of this DataSource. A listener or synchronization must call it"
                                         + " before the commit. If spring.kafka.producer.transaction-id-prefix is set, declare the"
-                                        + " transaction manager of the database as a @Primary bean. Otherwise @Transactional uses the one for Kafka"));
+                                        + " transaction manager of the database as a @Primary bean named transactionManager. Otherwise"
+                                        + " @Transactional uses the one for Kafka. With JPA, it must be a JpaTransactionManager"));
         Outbox target = outbox.get();
         Object relayed = TransactionManagers.resourceKey(target.dataSource());
         if (!relayed.equals(TransactionManagers.resourceKey(dataSource))) {
