@@ -330,9 +330,7 @@ final class Settings {
             all.putIfAbsent(
                     ConsumerConfig.MAX_POLL_RECORDS_CONFIG,
                     Math.max(builder.parallelism, Math.min(500, 50 * builder.parallelism)));
-            // The consumer asks one broker after the other, so each one should respond soon.
-            all.putIfAbsent(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
-            all.putIfAbsent(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, 10_000);
+            addShareTimeouts(all);
             return all;
         }
         fix(
@@ -354,6 +352,19 @@ final class Settings {
         // One poll can exceed the memory limits of CommitQueue by this many records.
         all.putIfAbsent(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1_000);
         return all;
+    }
+
+    /** A share consumer asks one broker after the other, so each one should respond soon. */
+    private static void addShareTimeouts(Map<String, Object> properties) {
+        properties.putIfAbsent(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
+        long wait = Timeouts.millis(properties, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG);
+        properties.putIfAbsent(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, (int)
+                Math.min(Integer.MAX_VALUE, Math.max(10_000, 2 * wait)));
+        long request = Timeouts.millis(properties, ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG);
+        require(
+                request > wait,
+                "request.timeout.ms=" + request + " must be above fetch.max.wait.ms=" + wait
+                        + " in a share group. Otherwise the consumer abandons fetches that can still acquire records");
     }
 
     private static void rejectSerdes(Map<String, Object> properties, String... names) {

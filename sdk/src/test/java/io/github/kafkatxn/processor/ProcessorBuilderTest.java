@@ -40,6 +40,11 @@ class ProcessorBuilderTest {
                                 .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {}),
                         "needs deadLetterTopic"),
                 Arguments.of(builder(servers).consumerProperty("request.timeout.ms", 0), "at least 1"),
+                Arguments.of(
+                        shareBuilder()
+                                .consumerProperty("fetch.max.wait.ms", 15_000)
+                                .consumerProperty("request.timeout.ms", 15_000),
+                        "must be above fetch.max.wait.ms=15000"),
                 Arguments.of(builder(servers).maxDeliveries(3), "maxAttempts"),
                 Arguments.of(builder(servers).deadLetterTopic("a b"), "deadLetterTopic='a b' must"),
                 Arguments.of(builder(servers).producerProperty("partitioner.class", "Unknown"), "partitioner.class"),
@@ -167,5 +172,17 @@ class ProcessorBuilderTest {
         var builder = builder("localhost:9092").transactionListener(metrics);
         assertThat(Settings.of(builder).listeners).containsExactly(metrics);
         assertThat(Settings.of(builder.listener(metrics)).listeners).containsExactly(metrics);
+    }
+
+    @Test
+    void aShareConsumerWaitsLongerForAResponseThanTheBrokerForRecords() {
+        assertThat(Settings.of(shareBuilder().consumerProperty("fetch.max.wait.ms", "15000")).consumerProperties)
+                .containsEntry("request.timeout.ms", 30_000);
+    }
+
+    private static ProcessorBuilder<ShareProcessor> shareBuilder() {
+        return ShareProcessor.builder("localhost:9092", "group")
+                .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {})
+                .deadLetterTopic("dead");
     }
 }
