@@ -297,6 +297,18 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
+    void theOutboxRejectsARecordThatExceedsTheBufferOfItsProducer(ReferenceCluster kafka) throws Exception {
+        try (Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
+                        .property("buffer.memory", 200_000)
+                        .start();
+                Connection connection = shop.pool.getConnection()) {
+            connection.setAutoCommit(false);
+            assertThatThrownBy(() -> outbox.send(connection, shop.payments, "a", "x".repeat(300_000)))
+                    .hasMessageEndingWith("more than buffer.memory=200000");
+        }
+    }
+
+    @Test
     void theOutboxSaysWhatToDoWithARowForAMissingPartition(ReferenceCluster kafka) throws Exception {
         try (Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
                         .property("max.block.ms", 1_000)

@@ -4,6 +4,8 @@ import io.github.kafkatxn.internal.client.RecordCodec;
 import io.github.kafkatxn.internal.client.RecordData;
 import io.github.kafkatxn.internal.serde.TopicSerdes;
 import io.github.kafkatxn.processor.Topic;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.clients.producer.ProducerConfig;
@@ -17,17 +19,29 @@ final class OutboxSerializer implements AutoCloseable {
     private static final int BATCH_OVERHEAD = 70;
 
     private final Map<String, Object> properties;
-    private final int maxRequestSize;
+
+    /** The producer rejects a record that exceeds this property: max.request.size or buffer.memory. */
+    private final Map.Entry<String, Long> limit;
 
     /** The serdes for each topic name. Each value is its own lock. */
     private final Map<String, TopicSerdes> topics = new ConcurrentHashMap<>();
 
     OutboxSerializer(Map<String, Object> properties) {
         this.properties = properties;
-        this.maxRequestSize = Integer.parseInt(properties
-                .getOrDefault(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, 1 << 20)
-                .toString()
-                .trim());
+        this.limit = Collections.min(
+                List.of(
+                        bytes(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, 1 << 20),
+                        bytes(ProducerConfig.BUFFER_MEMORY_CONFIG, 32 << 20)),
+                Map.Entry.comparingByValue());
+    }
+
+    private Map.Entry<String, Long> bytes(String property, long defaultValue) {
+        return Map.entry(
+                property,
+                Long.parseLong(properties
+                        .getOrDefault(property, defaultValue)
+                        .toString()
+                        .trim()));
     }
 
     <K, V> byte[] serialize(Topic<K, V> topic, ProducerRecord<K, V> record) {
@@ -47,10 +61,10 @@ final class OutboxSerializer implements AutoCloseable {
         }
         byte[] encoded = RecordCodec.encode(
                 new ProducerRecord<>(name, record.partition(), record.timestamp(), key, value, headers));
-        if (encoded.length + BATCH_OVERHEAD > maxRequestSize) {
+        int size = encoded.length + BATCH_OVERHEAD;
+        if (size > limit.getValue()) {
             throw new RecordTooLargeException(
-                    "a record for the topic " + name + " has " + (encoded.length + BATCH_OVERHEAD)
-                            + " bytes, which is more than max.request.size=" + maxRequestSize);
+                    "a record for the topic " + name + " has " + size + " bytes, which is more than " + limit);
         }
         return encoded;
     }
