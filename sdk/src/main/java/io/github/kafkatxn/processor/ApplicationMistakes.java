@@ -19,10 +19,12 @@ final class ApplicationMistakes {
             "com.fasterxml.jackson.databind.exc.InvalidDefinitionException",
             "tools.jackson.databind.exc.InvalidDefinitionException");
 
-    /** Jackson also throws an InvalidDefinitionException for some invalid records, but with other messages. */
-    private static final Pattern UNMAPPABLE_CLASS = Pattern.compile("Cannot construct instance of \\S+ \\(no Creators"
-            + "|No serializer found|Cannot find a \\(Map\\) Key deserializer|Invalid type definition|Conflicting "
-            + "|(Java 8|Joda) \\S+ type \\S+ not supported by default");
+    /**
+     * With these messages, an InvalidDefinitionException comes from the data of a record: a string instead of an array,
+     * a repeated field, or an object that refers to itself.
+     */
+    private static final Pattern INVALID_DATA = Pattern.compile(
+            "Cannot construct instance of \\S+ no String-argument|No fallback setter|Direct self-reference");
 
     private ApplicationMistakes() {}
 
@@ -46,7 +48,7 @@ final class ApplicationMistakes {
 
     private static boolean isUnmappableClass(Throwable cause) {
         return Causes.isInstance(cause, INVALID_DEFINITION)
-                && UNMAPPABLE_CLASS.matcher(String.valueOf(cause.getMessage())).lookingAt();
+                && !INVALID_DATA.matcher(String.valueOf(cause.getMessage())).lookingAt();
     }
 
     /**

@@ -32,6 +32,11 @@ class ApplicationMistakesTest {
         public Object referredBy = this;
     }
 
+    @SuppressWarnings("ClassCanBeStatic") // This is the mistake.
+    final class Order {
+        public String id = "";
+    }
+
     private static DefaultListableBeanFactory beans() {
         var beans = new DefaultListableBeanFactory();
         beans.registerBeanDefinition("mail", new RootBeanDefinition(Mail.class));
@@ -43,7 +48,8 @@ class ApplicationMistakesTest {
                 () -> beans().getBean("mail"),
                 () -> beans().getBean(URI.class),
                 () -> BeanFactoryAnnotationUtils.qualifiedBeanOfType(beans(), TransactionManager.class, "orders"),
-                () -> new JsonMapper().readValue("{}", Runnable.class));
+                () -> new JsonMapper().readValue("{}", Runnable.class),
+                () -> new JsonMapper().readValue("{}", Order.class));
     }
 
     @ParameterizedTest
