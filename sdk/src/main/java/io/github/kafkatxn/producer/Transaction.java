@@ -41,8 +41,8 @@ import org.slf4j.LoggerFactory;
  * One open transaction of a {@link TransactionalProducer}.
  *
  * <p>Only the thread that began the transaction may use it, until the transaction has ended. A call from another
- * thread, from a send callback or after the end is rejected. If records, offsets or acknowledgements are rejected while
- * the transaction is open, the transaction can only be aborted.
+ * thread, from a send callback or after the end is rejected. If another thread or a callback tries to add records,
+ * offsets or acknowledgements to the open transaction, the transaction can only be aborted.
  *
  * <p><strong>After a failure before the commit, the transaction can only be aborted</strong>, whether the serializer,
  * the partitioner, a broker, a callback or the offsets caused it. {@link #commit()} then returns the first failure

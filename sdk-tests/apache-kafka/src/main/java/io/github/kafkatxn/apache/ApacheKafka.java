@@ -15,10 +15,14 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>{@code
  * try (ApacheKafka kafka = ApacheKafka.builder().brokers(3).start()) {
- *     var producer = new KafkaProducer<>(Map.of("bootstrap.servers", kafka.bootstrapServers(), ...));
+ *     try (Admin admin = Admin.create(kafka.adminConfig())) {
+ *         admin.createTopics(List.of(new NewTopic("orders", 1, (short) 3))).all().get();
+ *     }
  *     kafka.kill(kafka.leader("orders", 0));
  * }
  * }</pre>
+ *
+ * <p>The brokers do not create topics automatically.
  *
  * <p><b>Processes.</b> {@link #close()} ends the brokers. If the test does not call it, the brokers end when this JVM
  * exits, even when this JVM is killed.
@@ -218,7 +222,7 @@ public final class ApacheKafka implements AutoCloseable {
     }
 
     /**
-     * Returns the broker that coordinates the transactions of this id, or -1 if there is none. Waits at most 20
+     * Returns the broker that coordinates the transactions of this id, or -1 if there is none. Waits at most 60
      * seconds.
      */
     public int transactionCoordinator(String transactionalId) {

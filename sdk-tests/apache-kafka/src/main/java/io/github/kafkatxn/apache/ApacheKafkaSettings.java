@@ -2,8 +2,6 @@ package io.github.kafkatxn.apache;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -26,7 +24,6 @@ public final class ApacheKafkaSettings {
     private final Map<String, String> users;
     private final Map<String, String> brokerProperties;
     private final Map<String, Object> clientProperties;
-    private final List<String> jvmOptions;
 
     private ApacheKafkaSettings(Builder builder) {
         brokers = builder.brokers;
@@ -40,7 +37,6 @@ public final class ApacheKafkaSettings {
         users = Map.copyOf(builder.users);
         brokerProperties = Map.copyOf(builder.brokerProperties);
         clientProperties = Map.copyOf(builder.clientProperties);
-        jvmOptions = List.copyOf(builder.jvmOptions);
     }
 
     int brokers() {
@@ -97,10 +93,6 @@ public final class ApacheKafkaSettings {
         return replicas == null || Integer.parseInt(replicas) <= brokers;
     }
 
-    List<String> jvmOptions() {
-        return jvmOptions;
-    }
-
     /** Collects settings. Not thread-safe. One builder can start several clusters. */
     public static final class Builder {
         private static final int MAX_BROKERS = 9;
@@ -122,7 +114,6 @@ public final class ApacheKafkaSettings {
         private final Map<String, String> users = new TreeMap<>();
         private final Map<String, String> brokerProperties = new TreeMap<>();
         private final Map<String, Object> clientProperties = new TreeMap<>();
-        private final List<String> jvmOptions = new ArrayList<>();
 
         Builder() {}
 
@@ -213,15 +204,6 @@ public final class ApacheKafkaSettings {
          */
         public Builder relayed() {
             relayed = true;
-            return this;
-        }
-
-        /**
-         * Adds an option to the JVM of each broker, for example {@code -XX:+UseG1GC}. It overrides the options of this
-         * library.
-         */
-        public Builder jvmOption(String option) {
-            jvmOptions.add(SettingChecks.matching("jvmOption", option, Pattern.compile("-\\S.*")));
             return this;
         }
 

@@ -35,7 +35,6 @@ class ApacheKafkaSettingsTest {
                 refused(
                         settings -> settings.brokerProperty("node.id", "7"),
                         "brokerProperty node.id=7: allowed is any property of a Kafka broker but advertised.listeners, "),
-                refused(settings -> settings.jvmOption("Xmx1g"), "jvmOption 'Xmx1g': allowed is -"),
                 refused(settings -> settings.user("admin", "secret"), "user admin: allowed is any name but admin"),
                 refused(settings -> settings.user("a b", "secret"), "user 'a b': allowed is [A-Za-z0-9_-]{1,64}"),
                 refused(settings -> settings.user("alice", "\""), "password of user alice '\"': allowed is "));

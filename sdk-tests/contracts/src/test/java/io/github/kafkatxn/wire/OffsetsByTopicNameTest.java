@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Timeout;
 class OffsetsByTopicNameTest {
 
     @Test
-    @WithKafka(apiCaps = "TXN_OFFSET_COMMIT:5")
+    @WithKafka(maxVersions = "TXN_OFFSET_COMMIT:5")
     void aCoordinatorWithoutVersion6GetsTopicNames(ReferenceCluster cluster) {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
             fixture.commit(5, IN, OTHER);
@@ -49,7 +49,7 @@ class OffsetsByTopicNameTest {
      * The producer checks the topic id after each request by name. A Metadata response would contain all partitions.
      */
     @Test
-    @WithKafka(apiCaps = "TXN_OFFSET_COMMIT:5")
+    @WithKafka(maxVersions = "TXN_OFFSET_COMMIT:5")
     void theCheckOfTheTopicIdNeedsNoPartitionList(ReferenceCluster cluster) {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
             fixture.commit(5, IN, OTHER);
@@ -63,7 +63,7 @@ class OffsetsByTopicNameTest {
 
     /** Version 4 does not add the group to the transaction. */
     @Test
-    @WithKafka(apiCaps = "TXN_OFFSET_COMMIT:4")
+    @WithKafka(maxVersions = "TXN_OFFSET_COMMIT:4")
     void aCoordinatorWithoutVersion5IsAnError(ReferenceCluster cluster) {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
             Transaction<String, String> transaction = fixture.begin();
@@ -122,7 +122,7 @@ class OffsetsByTopicNameTest {
     }
 
     @Test
-    @WithKafka(apiCaps = "METADATA:9")
+    @WithKafka(maxVersions = "METADATA:9")
     void aClusterWithoutTopicIdsGetsTopicNames(ReferenceCluster cluster) {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
             fixture.commit(5, IN);

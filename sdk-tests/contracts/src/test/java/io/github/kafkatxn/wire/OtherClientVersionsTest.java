@@ -65,7 +65,7 @@ class OtherClientVersionsTest {
     }
 
     @Test
-    @WithKafka(apiCaps = "TXN_OFFSET_COMMIT:5")
+    @WithKafka(maxVersions = "TXN_OFFSET_COMMIT:5")
     void theDebugLogContainsTheVersionAndItsReason(ReferenceCluster cluster) throws Exception {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
             assertThat(commitTwice(cluster, "same", "same")).isEqualTo("OLD_COORDINATOR OLD_COORDINATOR");

@@ -103,7 +103,7 @@ class RecreatedTopicsTest {
 
     /** The broker accepts the old offsets for the new topic, because the request contains only the name. */
     @Test
-    @WithKafka(apiCaps = "TXN_OFFSET_COMMIT:5")
+    @WithKafka(maxVersions = "TXN_OFFSET_COMMIT:5")
     void aRecreatedTopicIsDetectedAfterARequestByName(ReferenceCluster cluster) {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
             fixture.commit(5, IN, OTHER);
@@ -120,26 +120,26 @@ class RecreatedTopicsTest {
 
     /** Before Apache Kafka 4.1, OffsetFetch has no topic ids either. */
     @Test
-    @WithKafka(apiCaps = {"TXN_OFFSET_COMMIT:5", "OFFSET_FETCH:9"})
+    @WithKafka(maxVersions = {"TXN_OFFSET_COMMIT:5", "OFFSET_FETCH:9"})
     void aRecreatedTopicIsDetectedWithAMetadataRequest(ReferenceCluster cluster) {
         aRecreatedTopicIsDetectedAfterARequestByName(cluster);
     }
 
     @Test
-    @WithKafka(apiCaps = "TXN_OFFSET_COMMIT:5")
+    @WithKafka(maxVersions = "TXN_OFFSET_COMMIT:5")
     void aTopicRecreatedAfterItsRecordsWereReadIsDetectedAfterARequestByName(ReferenceCluster cluster) {
         aTopicRecreatedAfterItsRecordsWereReadIsDetected(cluster);
     }
 
     @Test
-    @WithKafka(apiCaps = "TXN_OFFSET_COMMIT:5")
+    @WithKafka(maxVersions = "TXN_OFFSET_COMMIT:5")
     void aTopicRecreatedBetweenTwoRequestsByNameIsDetected(ReferenceCluster cluster) {
         aTopicRecreatedBetweenTwoRequestsIsDetected(cluster);
     }
 
     /** The broker has accepted the offsets by name. The producer retries until it can compare the topic ids. */
     @Test
-    @WithKafka(apiCaps = "TXN_OFFSET_COMMIT:5")
+    @WithKafka(maxVersions = "TXN_OFFSET_COMMIT:5")
     void failedMetadataRequestsDoNotPreventTheDetection(ReferenceCluster cluster) {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
             fixture.commit(5, IN);

@@ -210,7 +210,7 @@ public final class ClusterSettings {
         /**
          * Sets the port of the first node. Each next node has the next port. Without it, the nodes use free ports.
          *
-         * @param first 1 to 65535, and high enough for all nodes
+         * @param first 1 to 65535, and low enough for all nodes
          * @return this
          */
         public Builder port(int first) {

@@ -23,16 +23,7 @@ public final class ManualClock implements InstantSource {
 
     /** Creates a clock that starts at the current time, so that the timestamps of new records are valid. */
     public ManualClock() {
-        this(Instant.now());
-    }
-
-    /**
-     * Creates a clock that starts at a given time.
-     *
-     * @param start the time
-     */
-    public ManualClock(Instant start) {
-        this.millis = new AtomicLong(start.toEpochMilli());
+        this.millis = new AtomicLong(System.currentTimeMillis());
     }
 
     @Override

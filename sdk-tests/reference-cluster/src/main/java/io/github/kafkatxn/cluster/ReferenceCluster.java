@@ -255,6 +255,7 @@ public final class ReferenceCluster implements AutoCloseable {
      * {@code default.replication.factor} apply; both are 1 by default.
      *
      * @param topics the names, each with the number of partitions if there are several, for example {@code "orders:4"}
+     * @throws IllegalArgumentException if a topic exists with another number of partitions than the given one
      */
     public void createTopics(String... topics) {
         topicRecords.create(topics);

@@ -32,8 +32,6 @@
  *       {@link io.github.kafkatxn.cluster.fault.ApiKey} lists them. If a client sends another one, the node closes the
  *       connection, as a broker does with an unknown API key.
  * </ul>
- *
- * <p>Smaller differences of a single API key are listed in the Javadoc of its handler.
  */
 @NullMarked
 package io.github.kafkatxn.cluster;

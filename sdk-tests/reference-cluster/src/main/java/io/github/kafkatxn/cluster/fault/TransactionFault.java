@@ -90,12 +90,4 @@ public interface TransactionFault {
      * @return the rule
      */
     FaultRule delayBeforeMarkers(Duration delay);
-
-    /**
-     * The coordinator waits before it writes COMPLETE.
-     *
-     * @param delay the delay in real time, also with a {@link io.github.kafkatxn.cluster.ManualClock}
-     * @return the rule
-     */
-    FaultRule delayBeforeComplete(Duration delay);
 }

@@ -4,9 +4,9 @@
  *
  * <pre>{@code
  * FaultRule lost = cluster.faults().on(ApiKey.END_TXN).transactionalId("orders-0").dropAfterHandling();
- * // ... the commit times out, although the coordinator has committed the transaction
+ * // ... the coordinator commits, but the producer receives no response and repeats the request
  * lost.awaitHit();
- * assertThat(cluster.requests().on(ApiKey.END_TXN).count()).isOne();
+ * assertThat(cluster.requests().on(ApiKey.END_TXN).count()).isGreaterThan(1);
  * }</pre>
  */
 @NullMarked

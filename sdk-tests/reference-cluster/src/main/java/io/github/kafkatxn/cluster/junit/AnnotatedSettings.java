@@ -20,7 +20,7 @@ final class AnnotatedSettings {
                     property.substring(0, equals).strip(),
                     property.substring(equals + 1).strip());
         }
-        for (String cap : annotation.apiCaps()) {
+        for (String cap : annotation.maxVersions()) {
             int colon = indexOf(cap, ':', "KEY:version");
             settings.maxVersion(
                     key(cap.substring(0, colon).strip()),

@@ -54,7 +54,7 @@ public @interface WithKafka {
      * @return the highest versions, each as {@code KEY:version}, such as {@code END_TXN:4}; {@code KEY:-1} hides the
      *     API key
      */
-    String[] apiCaps() default {};
+    String[] maxVersions() default {};
 
     /**
      * Whether the test moves the clock of the cluster.

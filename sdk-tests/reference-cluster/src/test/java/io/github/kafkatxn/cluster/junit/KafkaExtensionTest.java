@@ -34,7 +34,7 @@ class KafkaExtensionTest {
     private static final List<ReferenceCluster> SEEN = new ArrayList<>();
 
     @Retention(RetentionPolicy.RUNTIME)
-    @WithKafka(nodes = 3, apiCaps = "END_TXN : 4", properties = "socket.request.max.bytes = 1000")
+    @WithKafka(nodes = 3, maxVersions = "END_TXN : 4", properties = "socket.request.max.bytes = 1000")
     private @interface OldCluster {}
 
     @BeforeEach
@@ -138,7 +138,7 @@ class KafkaExtensionTest {
         static @Nullable ReferenceCluster failed;
 
         @Test
-        @WithKafka(apiCaps = "END_TRANSACTION:4")
+        @WithKafka(maxVersions = "END_TRANSACTION:4")
         void noSuchKey(ReferenceCluster cluster) {}
 
         @Test
