@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.RecordData;
 import io.github.kafkatxn.internal.client.RecordSize;
+import io.github.kafkatxn.internal.client.RecordSizeLimit;
 import io.github.kafkatxn.internal.serde.TopicSerdes;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,11 +80,11 @@ final class CollectedOutputs implements Outputs {
             ProducerRecord<byte[], byte[]> record =
                     new ProducerRecord<>(name, chosen, timestamp, keyBytes, valueBytes, headers);
             int size = RecordSize.of(record);
-            int limit = worker.lane.settings.maxRequestSize;
-            if (size > limit) {
+            RecordSizeLimit limit = worker.lane.settings.sizeLimit;
+            if (size > limit.bytes()) {
                 throw new RecordTooLargeException("an output for the topic " + name + " has " + size
-                        + " bytes, which is more than max.request.size=" + limit
-                        + ". Write a smaller output, or increase max.request.size of the producers");
+                        + " bytes, which is more than " + limit + ". Write a smaller output, or increase "
+                        + limit.property() + " of the producers");
             }
             if (ofBatch && (long) bytes + size > MAX_BATCH_BYTES) {
                 throw new IllegalStateException("the outputs of the batch need more than " + (MAX_BATCH_BYTES >> 20)

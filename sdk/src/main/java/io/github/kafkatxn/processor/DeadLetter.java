@@ -38,7 +38,7 @@ final class DeadLetter {
         reasons.put("attempts", Integer.toString(record.failedAttempts));
         reasons.put("exception", reason.getClass().getName());
         reasons.put("message", Causes.withRoot(String.valueOf(reason.getMessage()), reason));
-        int room = settings.maxRequestSize - RecordSize.of(letter) - 5;
+        int room = settings.sizeLimit.bytes() - RecordSize.of(letter) - 5;
         for (Map.Entry<String, String> each : reasons.entrySet()) {
             String name = PREFIX + each.getKey();
             int forText = room - RecordSize.of(new RecordHeader(name, new byte[0])) - 5;

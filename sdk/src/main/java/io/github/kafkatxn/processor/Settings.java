@@ -3,6 +3,7 @@ package io.github.kafkatxn.processor;
 import io.github.kafkatxn.internal.client.Bootstrap;
 import io.github.kafkatxn.internal.client.ConfigVariables;
 import io.github.kafkatxn.internal.client.PropertyChecks;
+import io.github.kafkatxn.internal.client.RecordSizeLimit;
 import io.github.kafkatxn.internal.client.Timeouts;
 import io.github.kafkatxn.producer.ProducerSettings;
 import java.net.URLEncoder;
@@ -77,7 +78,7 @@ final class Settings {
     /** Shared by all producers, except for the transactional id. */
     final ProducerSettings producer;
 
-    final int maxRequestSize;
+    final RecordSizeLimit sizeLimit;
     private final int largestBatch;
     private final int smallestBatch;
     private final long bufferMemory;
@@ -125,7 +126,7 @@ final class Settings {
             this.partitionerProperties.put(ProducerConfig.PARTITIONER_CLASS_CONFIG, partitioner);
         }
         Map<String, Object> parsed = parse("producer", ProducerConfig.configDef(), partitionerProperties);
-        this.maxRequestSize = number(parsed, ProducerConfig.MAX_REQUEST_SIZE_CONFIG);
+        this.sizeLimit = RecordSizeLimit.of(producer.properties());
         this.bufferMemory = (Long) Objects.requireNonNull(parsed.get(ProducerConfig.BUFFER_MEMORY_CONFIG));
         this.largestBatch = number(parsed, ProducerConfig.BATCH_SIZE_CONFIG);
         this.smallestBatch =

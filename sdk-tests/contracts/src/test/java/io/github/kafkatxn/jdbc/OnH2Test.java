@@ -297,6 +297,20 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
+    void anOutputThatExceedsTheBufferOfTheProducerFailsBeforeTheDatabaseCommits() throws Exception {
+        shop.order("large", "a");
+        shop.start(shop.processor(shop.database, (connection, order, outputs) -> {
+                    shop.pay(connection, order, outputs);
+                    if (order.value().equals("large")) {
+                        outputs.send(shop.payments, "key", "x".repeat(300_000));
+                    }
+                })
+                .producerProperty("buffer.memory", 200_000));
+        shop.assertPaid("a");
+        assertThat(shop.valuesUntil(shop.deadLetters, "large")).containsExactly("large");
+    }
+
+    @Test
     void theOutboxRejectsARecordThatExceedsTheBufferOfItsProducer(ReferenceCluster kafka) throws Exception {
         try (Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
                         .property("buffer.memory", 200_000)

@@ -2,13 +2,11 @@ package io.github.kafkatxn.jdbc;
 
 import io.github.kafkatxn.internal.client.RecordCodec;
 import io.github.kafkatxn.internal.client.RecordData;
+import io.github.kafkatxn.internal.client.RecordSizeLimit;
 import io.github.kafkatxn.internal.serde.TopicSerdes;
 import io.github.kafkatxn.processor.Topic;
-import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.header.Headers;
@@ -19,29 +17,14 @@ final class OutboxSerializer implements AutoCloseable {
     private static final int BATCH_OVERHEAD = 70;
 
     private final Map<String, Object> properties;
-
-    /** The producer rejects a record that exceeds this property: max.request.size or buffer.memory. */
-    private final Map.Entry<String, Long> limit;
+    private final RecordSizeLimit limit;
 
     /** The serdes for each topic name. Each value is its own lock. */
     private final Map<String, TopicSerdes> topics = new ConcurrentHashMap<>();
 
     OutboxSerializer(Map<String, Object> properties) {
         this.properties = properties;
-        this.limit = Collections.min(
-                List.of(
-                        bytes(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, 1 << 20),
-                        bytes(ProducerConfig.BUFFER_MEMORY_CONFIG, 32 << 20)),
-                Map.Entry.comparingByValue());
-    }
-
-    private Map.Entry<String, Long> bytes(String property, long defaultValue) {
-        return Map.entry(
-                property,
-                Long.parseLong(properties
-                        .getOrDefault(property, defaultValue)
-                        .toString()
-                        .trim()));
+        this.limit = RecordSizeLimit.of(properties);
     }
 
     <K, V> byte[] serialize(Topic<K, V> topic, ProducerRecord<K, V> record) {
@@ -62,7 +45,7 @@ final class OutboxSerializer implements AutoCloseable {
         byte[] encoded = RecordCodec.encode(
                 new ProducerRecord<>(name, record.partition(), record.timestamp(), key, value, headers));
         int size = encoded.length + BATCH_OVERHEAD;
-        if (size > limit.getValue()) {
+        if (size > limit.bytes()) {
             throw new RecordTooLargeException(
                     "a record for the topic " + name + " has " + size + " bytes, which is more than " + limit);
         }
