@@ -23,10 +23,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.kafka.autoconfigure.KafkaConnectionDetails;
+import org.springframework.boot.kafka.autoconfigure.KafkaProperties;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.util.unit.DataSize;
 
 /** The sources of the settings, and the errors for wrong ones. */
 class ConfigurationTest {
@@ -86,6 +88,18 @@ class ConfigurationTest {
             """)
     void aWrongPropertyFailsTheStart(String property, String message) {
         assertFails(application(PAY).withPropertyValues(PREFIX + property), message);
+    }
+
+    /** With these values, each poll of a share consumer could wait half a second for 50 records. */
+    @Test
+    void theFetchSettingsOfListenersDoNotApplyToAShareGroup() {
+        KafkaProperties kafka = new KafkaProperties();
+        kafka.getConsumer().setFetchMaxWait(Duration.ofMillis(500));
+        kafka.getConsumer().setFetchMinSize(DataSize.ofKilobytes(100));
+        ClientProperties clients = new ClientProperties(kafka, () -> List.of("localhost:9092"));
+
+        assertThat(clients.consumer("payments", false)).containsKeys("fetch.max.wait.ms", "fetch.min.bytes");
+        assertThat(clients.consumer("payments", true)).doesNotContainKeys("fetch.max.wait.ms", "fetch.min.bytes");
     }
 
     @Test
