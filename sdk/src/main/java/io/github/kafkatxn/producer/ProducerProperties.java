@@ -85,7 +85,7 @@ final class ProducerProperties {
                 linger <= delivery - request,
                 "linger.ms=" + linger + " plus request.timeout.ms=" + request + " must be at most"
                         + " delivery.timeout.ms=" + delivery
-                        + ". Decrease them, or increase delivery.timeout.ms and transaction.timeout.ms");
+                        + ". Decrease their sum, or set delivery.timeout.ms and transaction.timeout.ms to at least that sum");
         require(block >= 1, "max.block.ms=" + block + " must be at least 1 ms");
         require(
                 block <= callTimeout.toMillis(),
