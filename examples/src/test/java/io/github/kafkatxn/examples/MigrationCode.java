@@ -29,7 +29,9 @@ final class MigrationCode {
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
                 .deadLetterTopic("orders-dead")
                 .build()) {
-            processor.run();
+            if (!processor.run().isRequested()) {
+                System.exit(1);
+            }
         }
     }
 

@@ -38,14 +38,8 @@ final class ReadmeCode {
 
     private ReadmeCode() {}
 
-    static void outages(RecordTransform<String, String> transform) {
-        try (var processor = ExactlyOnceProcessor.builder("localhost:9092", "payments")
-                .on(ORDERS, transform)
-                .deadLetterTopic("orders-dead")
-                .outage(exception -> exception instanceof BankClosedException)
-                .build()) {
-            processor.run();
-        }
+    static void outages(ProcessorBuilder<ExactlyOnceProcessor> builder) {
+        builder.outage(exception -> exception instanceof BankClosedException);
     }
 
     static void batches(ProcessorBuilder<?> builder) {
@@ -67,7 +61,9 @@ final class ReadmeCode {
                 .deadLetterTopic("jobs-dead")
                 .atLeastOnce()
                 .build()) {
-            processor.run();
+            if (!processor.run().isRequested()) {
+                System.exit(1);
+            }
         }
     }
 
@@ -77,7 +73,9 @@ final class ReadmeCode {
                         .on(ORDERS, transform)
                         .listener(metrics)
                         .build()) {
-            processor.run();
+            if (!processor.run().isRequested()) {
+                System.exit(1);
+            }
         }
     }
 

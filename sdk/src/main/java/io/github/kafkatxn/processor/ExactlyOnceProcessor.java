@@ -16,7 +16,9 @@ import org.apache.kafka.common.TopicPartition;
  *         .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
  *         .deadLetterTopic("orders-dead")
  *         .build()) {
- *     processor.run();
+ *     if (!processor.run().isRequested()) {
+ *         System.exit(1);
+ *     }
  * }
  * }</pre>
  *

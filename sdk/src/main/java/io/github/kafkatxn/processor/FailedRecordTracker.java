@@ -178,7 +178,8 @@ final class FailedRecordTracker {
             record.transformed = false;
             boolean deleted = refusal instanceof MissingTopicException;
             String advice = refusal instanceof RecordTooLargeException
-                    ? ". Increase max.request.size of the producers and max.message.bytes of the topic"
+                    ? ". Increase " + settings.sizeLimit.property()
+                            + " of the producers and max.message.bytes of the topic"
                     : ". Change the configuration of the topic, or use another one";
             lane.stop(StopReason.of(
                     deleted ? Kind.CONFIGURATION : Kind.POISON_RECORD,

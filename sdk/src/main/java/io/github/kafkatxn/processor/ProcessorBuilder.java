@@ -125,7 +125,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * same transaction. With {@link #atLeastOnce()}, a dead letter can exist twice.
      *
      * <p>A dead letter has the key, value and headers that were read, followed by these headers. Their values are UTF-8
-     * text, shortened or omitted if the record would otherwise exceed {@code max.request.size}.
+     * text, shortened or omitted if the record would otherwise be too large for the producer.
      *
      * <table>
      * <caption>Headers of a dead letter</caption>

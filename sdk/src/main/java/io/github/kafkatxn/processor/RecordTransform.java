@@ -26,7 +26,8 @@ public interface RecordTransform<K, V> {
      * @throws Exception if this attempt has failed. The processor tries again, up to
      *     {@link ProcessorBuilder#maxAttempts}; after that it writes a dead letter, or stops if there is no dead-letter
      *     topic. An exception that matches {@link ProcessorBuilder#outage} does not count as an attempt. An
-     *     {@link Error} stops the processor
+     *     {@link Error} stops the processor. So do some exceptions that would fail every record, such as Kafka's
+     *     {@code AuthorizationException}; see the guide {@code failures.md}
      */
     void transform(ConsumerRecord<K, V> record, Outputs outputs) throws Exception;
 }

@@ -12,7 +12,9 @@ import java.util.Optional;
  *         .deadLetterTopic("jobs-dead")
  *         .atLeastOnce() // needed on all released brokers
  *         .build()) {
- *     processor.run();
+ *     if (!processor.run().isRequested()) {
+ *         System.exit(1);
+ *     }
  * }
  * }</pre>
  *
