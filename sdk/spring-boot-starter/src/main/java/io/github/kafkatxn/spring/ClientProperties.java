@@ -46,10 +46,11 @@ final class ClientProperties {
             ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG,
             ProducerConfig.MAX_BLOCK_MS_CONFIG);
 
-    /** A share consumer does not support these, or waits too long for its small polls with them. */
+    /** A share consumer does not support these, or values for listeners would make a share processor slow. */
     private static final Set<String> ONLY_FOR_CONSUMER_GROUPS = Set.of(
             ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG,
             ConsumerConfig.FETCH_MIN_BYTES_CONFIG,
+            ConsumerConfig.MAX_POLL_RECORDS_CONFIG,
             ConsumerConfig.AUTO_OFFSET_RESET_CONFIG,
             ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG,
             ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG,

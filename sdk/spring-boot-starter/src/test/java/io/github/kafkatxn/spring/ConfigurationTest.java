@@ -90,16 +90,18 @@ class ConfigurationTest {
         assertFails(application(PAY).withPropertyValues(PREFIX + property), message);
     }
 
-    /** With these values, each poll of a share consumer could wait half a second for 50 records. */
+    /** With these values, each poll of a share consumer could wait half a second for one record. */
     @Test
     void theFetchSettingsOfListenersDoNotApplyToAShareGroup() {
         KafkaProperties kafka = new KafkaProperties();
         kafka.getConsumer().setFetchMaxWait(Duration.ofMillis(500));
         kafka.getConsumer().setFetchMinSize(DataSize.ofKilobytes(100));
+        kafka.getConsumer().setMaxPollRecords(1);
+        String[] names = {"fetch.max.wait.ms", "fetch.min.bytes", "max.poll.records"};
         ClientProperties clients = new ClientProperties(kafka, () -> List.of("localhost:9092"));
 
-        assertThat(clients.consumer("payments", false)).containsKeys("fetch.max.wait.ms", "fetch.min.bytes");
-        assertThat(clients.consumer("payments", true)).doesNotContainKeys("fetch.max.wait.ms", "fetch.min.bytes");
+        assertThat(clients.consumer("payments", false)).containsKeys(names);
+        assertThat(clients.consumer("payments", true)).doesNotContainKeys(names);
     }
 
     @Test
