@@ -14,7 +14,9 @@ final class ApplicationMistakes {
             Set.of("org.springframework.beans.factory.NoUniqueBeanDefinitionException");
     private static final Set<String> MISSING_BEAN =
             Set.of("org.springframework.beans.factory.NoSuchBeanDefinitionException");
-    private static final Set<String> BROKEN_BEAN = Set.of("org.springframework.beans.factory.BeanCreationException");
+    private static final Set<String> BROKEN_BEAN = Set.of(
+            "org.springframework.beans.factory.BeanCreationException",
+            "org.springframework.transaction.IllegalTransactionStateException");
     private static final Set<String> INVALID_DEFINITION = Set.of(
             "com.fasterxml.jackson.databind.exc.InvalidDefinitionException",
             "tools.jackson.databind.exc.InvalidDefinitionException");

@@ -18,7 +18,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
 import tools.jackson.databind.json.JsonMapper;
 
 /** A mistake in the beans or classes of an application fails every record, so it must cause no dead letter. */
@@ -49,7 +53,13 @@ class ApplicationMistakesTest {
                 () -> beans().getBean(URI.class),
                 () -> BeanFactoryAnnotationUtils.qualifiedBeanOfType(beans(), TransactionManager.class, "orders"),
                 () -> new JsonMapper().readValue("{}", Runnable.class),
-                () -> new JsonMapper().readValue("{}", Order.class));
+                () -> new JsonMapper().readValue("{}", Order.class),
+                ApplicationMistakesTest::joinMissingTransaction);
+    }
+
+    private static void joinMissingTransaction() {
+        new JdbcTransactionManager(new DriverManagerDataSource())
+                .getTransaction(new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_MANDATORY));
     }
 
     @ParameterizedTest
