@@ -69,6 +69,7 @@ final class ErrorText {
     }
 
     private static void replay(StringBuilder text, Operation operation, Throwable cause) {
+        text.append(isInterrupt(cause) ? "clear the interrupt flag of the thread, " : "");
         text.append("abort the transaction, ");
         if (cause instanceof InvalidRecordStateException
                 || (operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS && AcknowledgementErrors.isLockLost(cause))) {
@@ -87,12 +88,14 @@ final class ErrorText {
     }
 
     private static void retry(StringBuilder text, Operation operation, Throwable cause) {
-        if (cause instanceof InterruptException || cause instanceof InterruptedException) {
-            // The client sets the interrupt flag again. The next call would fail at once, too.
-            text.append("clear the interrupt flag of the thread and ");
-        }
+        text.append(isInterrupt(cause) ? "clear the interrupt flag of the thread and " : "");
         text.append("call ").append(operation).append(" again");
         text.append(operation == Operation.COMMIT || operation == Operation.ABORT ? ", nothing else." : ".");
+    }
+
+    /** The client sets the interrupt flag again. The next call would fail at once, too. */
+    private static boolean isInterrupt(Throwable cause) {
+        return cause instanceof InterruptException || cause instanceof InterruptedException;
     }
 
     private static void stop(

@@ -66,11 +66,12 @@ class ErrorClassifierEndTest {
                         .inDoubt()
                         .withMessage("clear the interrupt flag"),
                 row(
-                        COMMIT,
-                        new InterruptException("woken in flush"),
-                        ABORTED,
-                        APPLICATION_RECOVERABLE,
-                        ABORT_AND_REPLAY),
+                                COMMIT,
+                                new InterruptException("woken in flush"),
+                                ABORTED,
+                                APPLICATION_RECOVERABLE,
+                                ABORT_AND_REPLAY)
+                        .withMessage("clear the interrupt flag of the thread, abort"),
                 row(COMMIT, Errors.PRODUCER_FENCED, COMPLETING, APPLICATION_RECOVERABLE, RECREATE)
                         .inDoubt(),
                 row(COMMIT, Errors.INVALID_PRODUCER_ID_MAPPING, USABLE, APPLICATION_RECOVERABLE, RECREATE)
