@@ -3,6 +3,7 @@ package io.github.kafkatxn.jdbc;
 import io.github.kafkatxn.internal.client.RecordParts;
 import io.github.kafkatxn.jdbc.OutboxTables.RelayRow;
 import io.github.kafkatxn.jdbc.OutboxTables.ReplacedException;
+import io.github.kafkatxn.jdbc.internal.PositionGuard;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
@@ -68,7 +69,7 @@ final class OutboxRelay {
         this.database = database;
         this.tables = new OutboxTables(database, name);
         this.positions = new PositionTopic(name, settings.properties());
-        this.settings = settings;
+        this.settings = PositionGuard.addTo(settings);
         this.pollInterval = pollInterval;
         this.takeoverAfter = takeoverAfter;
         this.thread = new Thread(this::run, "kafka-txn-outbox " + name);
@@ -230,7 +231,8 @@ final class OutboxRelay {
                 break;
             }
         }
-        Future<RecordMetadata> position = transaction.send(positions.recordFor(transaction.transactionalId(), batch));
+        Future<RecordMetadata> position =
+                PositionGuard.send(transaction, () -> positions.recordFor(transaction.transactionalId(), batch));
         TxnError error = transaction.commit().error().orElse(null);
         if (error != null) {
             if (error.cause() instanceof ApplicationRecoverableException) {

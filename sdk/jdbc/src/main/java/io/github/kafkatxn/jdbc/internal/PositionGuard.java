@@ -1,0 +1,67 @@
+package io.github.kafkatxn.jdbc.internal;
+
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.Transaction;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerInterceptor;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.config.ConfigDef;
+
+/**
+ * The last interceptor of a relay. It undoes what the interceptors of the application have done to the record that
+ * stores the position. The next relay would not find a changed record, and would send its batch again.
+ *
+ * <p>This class is public because KafkaProducer creates it.
+ */
+public final class PositionGuard implements ProducerInterceptor<byte[], byte[]> {
+    private static final ThreadLocal<Supplier<ProducerRecord<byte[], byte[]>>> POSITION = new ThreadLocal<>();
+
+    /** {@return the settings, with this class after the interceptors of the application if there are any} */
+    public static ProducerSettings addTo(ProducerSettings settings) {
+        String name = ProducerConfig.INTERCEPTOR_CLASSES_CONFIG;
+        Object given = settings.properties().get(name);
+        if (given == null) {
+            return settings;
+        }
+        List<Object> interceptors = new ArrayList<>((List<?>) ConfigDef.parseType(name, given, ConfigDef.Type.LIST));
+        interceptors.add(PositionGuard.class);
+        return settings.toBuilder().property(name, interceptors).build();
+    }
+
+    /**
+     * Sends the position, which no interceptor can change.
+     *
+     * @param position creates a new record at each call, because an interceptor may overwrite the bytes of a record
+     */
+    public static Future<RecordMetadata> send(
+            Transaction<byte[], byte[]> transaction, Supplier<ProducerRecord<byte[], byte[]>> position) {
+        POSITION.set(position);
+        try {
+            return transaction.send(position.get());
+        } finally {
+            POSITION.remove();
+        }
+    }
+
+    @Override
+    public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
+        Supplier<ProducerRecord<byte[], byte[]>> position = POSITION.get();
+        return position == null ? record : position.get();
+    }
+
+    @Override
+    public void configure(Map<String, ?> properties) {
+        // There is nothing to configure.
+    }
+
+    @Override
+    public void close() {
+        // There is nothing to close.
+    }
+}
