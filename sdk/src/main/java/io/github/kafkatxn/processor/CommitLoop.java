@@ -76,10 +76,9 @@ final class CommitLoop {
 
     void run() throws InterruptedException {
         try {
-            if (connect()) {
+            if (!lane.isStopping() && connect()) {
                 lane.producerReady();
-                while (commits.awaitTurn(number)) {
-                    replaceIfOutdated();
+                while (commits.awaitTurn(number) && replaceIfOutdated()) {
                     runTransaction();
                 }
             }
@@ -97,8 +96,10 @@ final class CommitLoop {
      *   <li>A topic has new partitions. With old metadata, the two producers would send a key to different ones.
      *   <li>The brokers no longer need the time that {@link #allowMoreTime} has added.
      * </ul>
+     *
+     * @return false if the lane stops, and the new producer could not connect
      */
-    private synchronized void replaceIfOutdated() throws InterruptedException {
+    private synchronized boolean replaceIfOutdated() throws InterruptedException {
         int fitting = lane.settings.batchSize(lane.outputTopics.partitionCount());
         int changes = lane.outputTopics.partitionChanges();
         boolean fastAgain = settings != configured && fastCommits >= FAST_COMMITS;
@@ -110,8 +111,10 @@ final class CommitLoop {
             producer = create();
             if (!connect()) {
                 commits.close();
+                return false;
             }
         }
+        return true;
     }
 
     /** Runs one transaction. At the end it is committed, or its records are back in the {@link CommitQueue}. */
@@ -371,7 +374,7 @@ final class CommitLoop {
     private boolean replaceProducer(TxnError reason) throws InterruptedException {
         close(CLOSE_TIMEOUT);
         producer = create();
-        boolean connected = connect();
+        boolean connected = !lane.isStopping() && connect();
         if (connected) {
             lane.notifyListeners(
                     listener -> listener.onProducerRecreated(lane.number, settings.transactionalId(), reason));
@@ -381,10 +384,10 @@ final class CommitLoop {
 
     /**
      * Initialises the transactional id, and tries again until that succeeds. This also ends an open transaction of an
-     * earlier producer with the same id.
+     * earlier producer with the same id. If the lane stops, tries only once.
      */
     private boolean connect() throws InterruptedException {
-        while (!lane.isStopping()) {
+        do {
             TxnError error = producer.init().error().map(this::withAdvice).orElse(null);
             if (error == null) {
                 lane.clientCreated(
@@ -402,7 +405,7 @@ final class CommitLoop {
                 close(CLOSE_TIMEOUT);
                 producer = create();
             }
-        }
+        } while (!lane.isStopping());
         return false;
     }
 

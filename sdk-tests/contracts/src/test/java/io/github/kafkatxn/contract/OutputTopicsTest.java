@@ -19,11 +19,15 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TransactionDescription;
+import org.apache.kafka.clients.producer.ProducerInterceptor;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
@@ -124,6 +128,49 @@ class OutputTopicsTest {
                         .map(TopicRecord::partition))
                 .hasSize(20)
                 .isSorted();
+    }
+
+    /** Stops the processor when a lane closes a producer. */
+    public static final class StopAtClose implements ProducerInterceptor<byte[], byte[]> {
+        private Runnable stop = () -> {};
+
+        @Override
+        public void configure(Map<String, ?> properties) {
+            stop = (Runnable) Objects.requireNonNull(properties.get("stop"));
+        }
+
+        @Override
+        public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
+            return record;
+        }
+
+        @Override
+        public void close() {
+            stop.run();
+        }
+    }
+
+    @Test
+    void aStopWhileAProducerIsReplacedCommitsTheOutputs(ReferenceCluster kafka) throws InterruptedException {
+        // For so many partitions, the lane replaces each producer by one with smaller record batches.
+        kafka.createTopics("in:1", "out:64");
+        kafka.produce("in", null, "first");
+        AtomicReference<ExactlyOnceProcessor> running = new AtomicReference<>();
+        Runnable stop = () -> Objects.requireNonNull(running.get()).stop();
+        try (var processor = builder(kafka)
+                .producerProperty("interceptor.classes", StopAtClose.class.getName())
+                .producerProperty("stop", stop)
+                .on(IN, (input, outputs) -> outputs.send(OUT, null, input.value()))
+                .build()) {
+            running.set(processor);
+            processor.start();
+            kafka.awaitLagZero("g");
+            kafka.produce("in", null, "second");
+
+            assertThat(processor.awaitStop(Duration.ofSeconds(60))).isPresent();
+        }
+
+        assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactlyInAnyOrder("first", "second");
     }
 
     @Test
