@@ -7,14 +7,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Recognises exceptions of Spring and Jackson that show a mistake in the application. Such a mistake would turn every
- * record into a dead letter. These libraries are no dependencies, so this class compares class names.
+ * record into a dead letter. These libraries are not dependencies, so this class compares class names.
  */
 final class ApplicationMistakes {
     private static final Set<String> AMBIGUOUS_BEAN =
             Set.of("org.springframework.beans.factory.NoUniqueBeanDefinitionException");
     private static final Set<String> MISSING_BEAN =
             Set.of("org.springframework.beans.factory.NoSuchBeanDefinitionException");
-    private static final Set<String> BROKEN_BEAN = Set.of(
+    private static final Set<String> BROKEN_BEAN_OR_TRANSACTION = Set.of(
             "org.springframework.beans.factory.BeanCreationException",
             "org.springframework.transaction.IllegalTransactionStateException");
     private static final Set<String> INVALID_DEFINITION = Set.of(
@@ -23,10 +23,10 @@ final class ApplicationMistakes {
 
     /**
      * With these messages, an InvalidDefinitionException comes from the data of a record: a string instead of an array,
-     * a repeated field, or an object that refers to itself.
+     * or a repeated field.
      */
-    private static final Pattern INVALID_DATA = Pattern.compile(
-            "Cannot construct instance of \\S+ no String-argument|No fallback setter|Direct self-reference");
+    private static final Pattern INVALID_DATA =
+            Pattern.compile("Cannot construct instance of \\S+ no String-argument|No fallback setter");
 
     private ApplicationMistakes() {}
 
@@ -39,12 +39,14 @@ final class ApplicationMistakes {
         }
         Throwable mistake = Causes.find(
                 thrown,
-                cause -> isMissingBean(cause) || Causes.isInstance(cause, BROKEN_BEAN) || isUnmappableClass(cause));
+                cause -> isMissingBean(cause)
+                        || Causes.isInstance(cause, BROKEN_BEAN_OR_TRANSACTION)
+                        || isUnmappableClass(cause));
         if (mistake == null) {
             return null;
         }
         return Causes.withRoot(StopReason.withoutPeriod(mistake.getMessage()), mistake)
-                + ". Correct this bean or class. If the record itself causes the failure, throw a"
+                + ". Correct the application. If the record itself causes the failure, throw a"
                 + " RejectedRecordException instead";
     }
 

@@ -2,6 +2,7 @@ package io.github.kafkatxn.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
@@ -54,6 +55,7 @@ class ApplicationMistakesTest {
                 () -> BeanFactoryAnnotationUtils.qualifiedBeanOfType(beans(), TransactionManager.class, "orders"),
                 () -> new JsonMapper().readValue("{}", Runnable.class),
                 () -> new JsonMapper().readValue("{}", Order.class),
+                () -> new JsonMapper().writeValueAsString(new Customer()),
                 ApplicationMistakesTest::joinMissingTransaction);
     }
 
@@ -87,9 +89,9 @@ class ApplicationMistakesTest {
         assertThat(kafka.records("dead")).isEmpty();
     }
 
-    /** The record names an unknown bean, or its data makes Jackson throw an InvalidDefinitionException. */
+    /** The record names an unknown bean, or its data makes Jackson 2 throw an InvalidDefinitionException. */
     static Stream<Runnable> invalidRecords() {
-        return Stream.of(() -> beans().getBean("refund"), () -> new JsonMapper().writeValueAsString(new Customer()));
+        return Stream.of(() -> beans().getBean("refund"), () -> new ObjectMapper().convertValue("a", String[].class));
     }
 
     @ParameterizedTest
