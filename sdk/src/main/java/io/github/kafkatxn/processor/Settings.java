@@ -326,6 +326,11 @@ final class Settings {
             require(
                     !all.containsKey(ConsumerConfig.SHARE_ACQUIRE_MODE_CONFIG),
                     ConsumerConfig.SHARE_ACQUIRE_MODE_CONFIG + " cannot be set: the processor chooses it");
+            fix(
+                    all,
+                    ConsumerConfig.SHARE_ACKNOWLEDGEMENT_MODE_CONFIG,
+                    "explicit",
+                    "the processor acknowledges a record only when it commits the outputs");
             // Each restart increases the delivery count of all acquired records. With more records and slow
             // transforms, a few deployments would turn the waiting records into dead letters.
             all.putIfAbsent(

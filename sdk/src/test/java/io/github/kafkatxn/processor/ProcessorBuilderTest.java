@@ -45,6 +45,7 @@ class ProcessorBuilderTest {
                                 .consumerProperty("fetch.max.wait.ms", 15_000)
                                 .consumerProperty("request.timeout.ms", 15_000),
                         "must be above fetch.max.wait.ms=15000"),
+                Arguments.of(shareBuilder().consumerProperty("share.acknowledgement.mode", "implicit"), "not possible"),
                 Arguments.of(builder(servers).maxDeliveries(3), "maxAttempts"),
                 Arguments.of(builder(servers).deadLetterTopic("a b"), "deadLetterTopic='a b' must"),
                 Arguments.of(builder(servers).producerProperty("partitioner.class", "Unknown"), "partitioner.class"),

@@ -31,6 +31,8 @@ final class ClientProperties {
             ConsumerConfig.ISOLATION_LEVEL_CONFIG,
             ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
             ConsumerConfig.AUTO_COMMIT_INTERVAL_MS_CONFIG,
+            ConsumerConfig.SHARE_ACKNOWLEDGEMENT_MODE_CONFIG,
+            ConsumerConfig.SHARE_ACQUIRE_MODE_CONFIG,
             ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG,
             ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG,
             ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG,
@@ -47,7 +49,7 @@ final class ClientProperties {
             ProducerConfig.MAX_BLOCK_MS_CONFIG);
 
     /** A share consumer does not support these, or values for listeners would make a share processor slow. */
-    private static final Set<String> ONLY_FOR_CONSUMER_GROUPS = Set.of(
+    private static final Set<String> IGNORED_FOR_SHARE_GROUPS = Set.of(
             ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG,
             ConsumerConfig.FETCH_MIN_BYTES_CONFIG,
             ConsumerConfig.MAX_POLL_RECORDS_CONFIG,
@@ -77,7 +79,7 @@ final class ClientProperties {
     Map<String, Object> consumer(String beanName, boolean shareGroup) {
         Map<String, Object> properties = adapt(kafka.buildConsumerProperties(), connection.getConsumer(), beanName);
         if (shareGroup) {
-            properties.keySet().removeAll(ONLY_FOR_CONSUMER_GROUPS);
+            properties.keySet().removeAll(IGNORED_FOR_SHARE_GROUPS);
         }
         return properties;
     }

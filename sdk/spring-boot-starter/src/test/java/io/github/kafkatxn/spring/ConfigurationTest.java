@@ -105,6 +105,17 @@ class ConfigurationTest {
     }
 
     @Test
+    void theModesOfShareListenersDoNotApplyToAShareGroup() {
+        KafkaProperties kafka = new KafkaProperties();
+        kafka.getConsumer().getProperties().put("share.acknowledgement.mode", "implicit");
+        kafka.getConsumer().getProperties().put("share.acquire.mode", "batch_optimized");
+        ClientProperties clients = new ClientProperties(kafka, () -> List.of("localhost:9092"));
+
+        assertThat(clients.consumer("payments", true))
+                .doesNotContainKeys("share.acknowledgement.mode", "share.acquire.mode");
+    }
+
+    @Test
     void twoProcessorsWithTheSameTransactionalIdsFailTheStart() {
         var application = application(PAY).withBean("refunds", ProcessorDefinition.class, () -> PAY);
         for (String bean : List.of("payments", "refunds")) {
