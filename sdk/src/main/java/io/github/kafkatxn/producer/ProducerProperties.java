@@ -81,11 +81,14 @@ final class ProducerProperties {
                 "delivery.timeout.ms=" + delivery + " must be at most transaction.timeout.ms=" + transaction
                         + ": otherwise the broker could abort the transaction while a record is still being sent");
         require(request >= 1, "request.timeout.ms=" + request + " must be at least 1");
+        // The default request timeout is half of the delivery timeout, so it grows with the correction.
+        long needed = linger + Math.max(linger, request);
         require(
                 linger <= delivery - request,
                 "linger.ms=" + linger + " plus request.timeout.ms=" + request + " must be at most"
                         + " delivery.timeout.ms=" + delivery
-                        + ". Decrease their sum, or set delivery.timeout.ms and transaction.timeout.ms to at least that sum");
+                        + ". Decrease their sum, or set delivery.timeout.ms"
+                        + (needed > transaction ? " and transaction.timeout.ms" : "") + " to " + needed);
         require(block >= 1, "max.block.ms=" + block + " must be at least 1 ms");
         require(
                 block <= callTimeout.toMillis(),

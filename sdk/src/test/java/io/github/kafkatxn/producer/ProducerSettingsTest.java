@@ -32,6 +32,20 @@ class ProducerSettingsTest {
     }
 
     @Test
+    void theAdviceForALongLingerNamesADeliveryTimeoutThatIsAccepted() {
+        assertThatThrownBy(() -> valid().property("linger.ms", 600)
+                        .property("delivery.timeout.ms", 1_000)
+                        .build())
+                .hasMessageEndingWith("set delivery.timeout.ms to 1200");
+
+        ProducerSettings corrected = valid().property("linger.ms", 600)
+                .property("delivery.timeout.ms", 1_200)
+                .build();
+
+        assertThat(corrected.properties()).containsEntry("request.timeout.ms", 600);
+    }
+
+    @Test
     void hasDefaultsForTransactions() {
         ProducerSettings settings = valid().build();
 
