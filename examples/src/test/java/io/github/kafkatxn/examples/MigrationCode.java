@@ -5,6 +5,7 @@ import static io.github.kafkatxn.examples.ReadmeCode.PAYMENTS;
 import static io.github.kafkatxn.examples.ReadmeCode.toPayment;
 
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.StopReason;
 import java.time.Duration;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -29,7 +30,9 @@ final class MigrationCode {
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
                 .deadLetterTopic("orders-dead")
                 .build()) {
-            if (!processor.run().isRequested()) {
+            StopReason reason = processor.run();
+            if (!reason.isRequested()) {
+                System.err.println(reason);
                 System.exit(1);
             }
         }

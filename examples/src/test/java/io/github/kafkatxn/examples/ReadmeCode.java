@@ -61,7 +61,9 @@ final class ReadmeCode {
                 .deadLetterTopic("jobs-dead")
                 .atLeastOnce()
                 .build()) {
-            if (!processor.run().isRequested()) {
+            StopReason reason = processor.run();
+            if (!reason.isRequested()) {
+                System.err.println(reason);
                 System.exit(1);
             }
         }
@@ -73,7 +75,9 @@ final class ReadmeCode {
                         .on(ORDERS, transform)
                         .listener(metrics)
                         .build()) {
-            if (!processor.run().isRequested()) {
+            StopReason reason = processor.run();
+            if (!reason.isRequested()) {
+                System.err.println(reason);
                 System.exit(1);
             }
         }

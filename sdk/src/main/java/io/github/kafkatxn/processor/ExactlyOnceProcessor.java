@@ -16,7 +16,9 @@ import org.apache.kafka.common.TopicPartition;
  *         .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
  *         .deadLetterTopic("orders-dead")
  *         .build()) {
- *     if (!processor.run().isRequested()) {
+ *     StopReason reason = processor.run();
+ *     if (!reason.isRequested()) {
+ *         System.err.println(reason);
  *         System.exit(1);
  *     }
  * }

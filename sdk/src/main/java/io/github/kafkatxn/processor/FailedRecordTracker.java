@@ -226,7 +226,7 @@ final class FailedRecordTracker {
     /** Marks the records of a failed batch, so that the lane retries them one by one. */
     void batchFailed(List<BufferedRecord> batch, Throwable thrown) {
         LOG.warn(
-                "{}: could not process a batch of {} records that starts at {}; trying them one by one. If the reason is an outage, batches resume when it ends. Reason: {}",
+                "{}: could not process a batch of {} records that starts at {}; trying them one by one. Reason: {}",
                 lane,
                 batch.size(),
                 batch.get(0),

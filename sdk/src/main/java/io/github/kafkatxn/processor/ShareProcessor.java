@@ -12,7 +12,9 @@ import java.util.Optional;
  *         .deadLetterTopic("jobs-dead")
  *         .atLeastOnce() // needed on all released brokers
  *         .build()) {
- *     if (!processor.run().isRequested()) {
+ *     StopReason reason = processor.run();
+ *     if (!reason.isRequested()) {
+ *         System.err.println(reason);
  *         System.exit(1);
  *     }
  * }

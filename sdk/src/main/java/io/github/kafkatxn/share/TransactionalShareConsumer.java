@@ -132,8 +132,8 @@ public final class TransactionalShareConsumer<K, V> implements AutoCloseable {
     }
 
     /**
-     * Subscribes to topics and replaces the earlier subscription. Does not block. The group assigns partitions during
-     * later polls.
+     * Subscribes to topics and replaces the earlier subscription. The group assigns partitions during later polls. Does
+     * not block, unless the collection is empty.
      *
      * @param topics the names of the topics; with an empty collection, the consumer leaves the group, which blocks at
      *     most {@code default.api.timeout.ms}
