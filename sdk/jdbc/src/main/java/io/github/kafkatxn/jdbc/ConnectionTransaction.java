@@ -32,7 +32,7 @@ final class ConnectionTransaction implements JdbcTransaction {
     }
 
     @Override
-    public void checkParticipants() {
+    public void checkParticipants(Connection ofTransform) {
         ManagedDataSources.rejectUnmanaged(dataSource);
     }
 

@@ -87,17 +87,17 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
     public void transform(ConsumerRecord<K, V> record, Outputs outputs) throws Exception {
         long start = System.nanoTime();
         records++;
-        transaction.checkParticipants();
+        transaction.checkParticipants(guard.guarded);
         try {
             handler.handle(guard.guarded, record, outputs);
             commitRunsCode = !transaction.endRecord();
         } catch (Exception e) {
             guard.requireNoForbiddenCall();
-            transaction.checkParticipants();
+            transaction.checkParticipants(guard.guarded);
             throw classify(e);
         }
         guard.requireNoForbiddenCall();
-        transaction.checkParticipants();
+        transaction.checkParticipants(guard.guarded);
         if (records > 1 && System.nanoTime() - start > BatchLimit.DEADLOCK_WAIT.toNanos()) {
             limit.conflict(rows.topic());
         }
@@ -113,7 +113,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         try {
             transaction.runLast(() -> {
                 guard.requireNoForbiddenCall();
-                transaction.checkParticipants();
+                transaction.checkParticipants(guard.guarded);
                 store(newPosition, outputs);
             });
             transaction.commit();

@@ -12,6 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -108,18 +110,24 @@ final class SpringTransaction implements JdbcTransaction {
 
     /** Spring binds each connection that a {@code JdbcTemplate} takes during a transaction to the thread. */
     @Override
-    public void checkParticipants() {
+    public void checkParticipants(Connection ofTransform) {
         TransactionSynchronizationManager.getResourceMap().forEach((key, resource) -> {
-            if (resource instanceof ConnectionHolder
-                    && !TransactionManagers.resourceKey(key).equals(resourceKey)) {
+            if (resource instanceof ConnectionHolder used
+                    && !TransactionManagers.resourceKey(key).equals(resourceKey)
+                    && !(key instanceof SingleConnectionDataSource && holds(used, ofTransform))) {
                 throw new ConfigException("The transform has used a second DataSource ("
                         + key.getClass().getName()
-                        + "), which is not part of the transaction of the record. If it has changed data there, undo"
-                        + " that change: the next start repeats the record. Use the DataSource of the JdbcTransform"
+                        + "), which is not part of the transaction of the record. If a change of the transform is"
+                        + " still in that database, undo it: the next start repeats the record. Use the DataSource of the JdbcTransform"
                         + " without a wrapper. To read another database, call a method with"
                         + " @Transactional(propagation = NOT_SUPPORTED)");
             }
         });
+    }
+
+    private static boolean holds(ConnectionHolder holder, Connection connection) {
+        return holder.getConnectionHandle() != null
+                && connection.equals(DataSourceUtils.getTargetConnection(holder.getConnection()));
     }
 
     /**

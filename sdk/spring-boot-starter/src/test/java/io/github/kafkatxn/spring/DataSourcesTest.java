@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -29,6 +30,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -101,7 +103,7 @@ class DataSourcesTest {
         beans.registerSingleton("database", new JdbcTransactionManager(first));
         beans.registerSingleton("other", new JdbcTransactionManager(second));
 
-        assertStops(failsOnceAfter(first, first, () -> beans.getBean(TransactionManager.class)), "as @Primary");
+        assertStops(failsOnceAfter(first, first, connection -> beans.getBean(TransactionManager.class)), "as @Primary");
     }
 
     @Test
@@ -110,13 +112,22 @@ class DataSourcesTest {
         assertThat(bookings(first)).isOne();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aTemplateForTheConnectionOfTheTransformJoins(boolean suppressClose) {
+        assertBookedOnce(
+                failsOnceAfter(
+                        first, first, connection -> book(new SingleConnectionDataSource(connection, suppressClose))),
+                first);
+    }
+
     @Test
     void aTransformMayReadAnotherDatabaseOutsideItsTransaction() {
         TransactionTemplate outside = new TransactionTemplate(new JdbcTransactionManager(first));
         outside.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
 
         assertBookedOnce(
-                failsOnceAfter(first, first, () -> {
+                failsOnceAfter(first, first, connection -> {
                     outside.executeWithoutResult(
                             status -> assertThat(bookings(second)).isZero());
                     book(first);
@@ -170,13 +181,14 @@ class DataSourcesTest {
     }
 
     private ApplicationContextRunner booksWith(DataSource bean, DataSource ofTransform, DataSource ofTemplate) {
-        return failsOnceAfter(bean, ofTransform, () -> book(ofTemplate));
+        return failsOnceAfter(bean, ofTransform, connection -> book(ofTemplate));
     }
 
-    private ApplicationContextRunner failsOnceAfter(DataSource bean, DataSource ofTransform, Runnable work) {
+    private ApplicationContextRunner failsOnceAfter(
+            DataSource bean, DataSource ofTransform, Consumer<Connection> work) {
         AtomicBoolean failed = new AtomicBoolean();
         JdbcTransform<String, String> transform = JdbcTransform.of(ofTransform, (connection, order, outputs) -> {
-            work.run();
+            work.accept(connection);
             if (!failed.getAndSet(true)) {
                 throw new IllegalStateException("the first attempt fails");
             }
