@@ -213,7 +213,9 @@ class ProducerSettingsTest {
                 invalid(b -> b.bootstrapServers("a:90920"), "bootstrap.servers=a:90920", "host:port"),
                 invalid(b -> b.bootstrapServers("a:90929092909"), "bootstrap.servers=a:90929092909", "host:port"),
                 invalid(b -> b.property("request.timeout.ms", 0), "request.timeout.ms=0", "at least 1"),
-                invalid(b -> b.property("linger.ms", Long.MAX_VALUE), "linger.ms", "at most delivery.timeout.ms"),
+                invalid(
+                        b -> b.property("linger.ms", Long.MAX_VALUE),
+                        "linger.ms=" + Long.MAX_VALUE + " must be at most delivery.timeout.ms"),
                 invalid(b -> b.transactionalId("x".repeat(40_000)), "transactional.id", "at most 10000"),
                 invalid(b -> b.transactionalId(" "), "transactional.id is missing"));
     }
