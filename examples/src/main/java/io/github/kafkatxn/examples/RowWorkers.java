@@ -1,6 +1,7 @@
 package io.github.kafkatxn.examples;
 
 import io.github.kafkatxn.processor.ShareProcessor;
+import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import java.util.List;
 import org.apache.kafka.common.serialization.Serdes;
@@ -32,7 +33,9 @@ public final class RowWorkers {
                 .deadLetterTopic(args[3])
                 .atLeastOnce()
                 .build()) {
-            if (!processor.run().isRequested()) {
+            StopReason reason = processor.run();
+            if (!reason.isRequested()) {
+                System.err.println(reason);
                 System.exit(1);
             }
         }

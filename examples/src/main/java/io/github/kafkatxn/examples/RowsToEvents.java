@@ -4,6 +4,7 @@ import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Outputs;
 import io.github.kafkatxn.processor.RecordTransform;
 import io.github.kafkatxn.processor.RejectedRecordException;
+import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -65,7 +66,9 @@ public final class RowsToEvents implements RecordTransform<String, String> {
                 .on(rows, new RowsToEvents(columns, events))
                 .deadLetterTopic(args[3])
                 .build()) {
-            if (!processor.run().isRequested()) {
+            StopReason reason = processor.run();
+            if (!reason.isRequested()) {
+                System.err.println(reason);
                 System.exit(1);
             }
         }

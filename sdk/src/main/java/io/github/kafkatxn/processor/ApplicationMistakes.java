@@ -14,7 +14,7 @@ final class ApplicationMistakes {
             Set.of("org.springframework.beans.factory.NoUniqueBeanDefinitionException");
     private static final Set<String> MISSING_BEAN =
             Set.of("org.springframework.beans.factory.NoSuchBeanDefinitionException");
-    private static final Set<String> BROKEN_BEAN_OR_TRANSACTION = Set.of(
+    private static final Set<String> SPRING_MISTAKES = Set.of(
             "org.springframework.beans.factory.BeanCreationException",
             "org.springframework.transaction.IllegalTransactionStateException");
     private static final Set<String> INVALID_DEFINITION = Set.of(
@@ -39,15 +39,13 @@ final class ApplicationMistakes {
         }
         Throwable mistake = Causes.find(
                 thrown,
-                cause -> isMissingBean(cause)
-                        || Causes.isInstance(cause, BROKEN_BEAN_OR_TRANSACTION)
-                        || isUnmappableClass(cause));
+                cause -> isMissingBean(cause) || Causes.isInstance(cause, SPRING_MISTAKES) || isUnmappableClass(cause));
         if (mistake == null) {
             return null;
         }
         return Causes.withRoot(StopReason.withoutPeriod(mistake.getMessage()), mistake)
                 + ". Correct the application. If the record itself causes the failure, throw a"
-                + " RejectedRecordException instead";
+                + " RejectedRecordException from the transform or the deserializer";
     }
 
     private static boolean isUnmappableClass(Throwable cause) {

@@ -384,7 +384,7 @@ final class CommitLoop {
 
     /**
      * Initialises the transactional id, and tries again until that succeeds. This also ends an open transaction of an
-     * earlier producer with the same id. If the lane stops, tries only once.
+     * earlier producer with the same id. While the lane stops, this method makes only one attempt.
      */
     private boolean connect() throws InterruptedException {
         do {

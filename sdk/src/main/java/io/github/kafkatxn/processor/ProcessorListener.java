@@ -80,7 +80,8 @@ public interface ProcessorListener {
     default void onProcessed(int lane, int records) {}
 
     /**
-     * A dead letter was committed, together with the offset or acknowledgement of its record.
+     * A dead letter was committed. With {@link Guarantee#EXACTLY_ONCE}, its transaction also contains the offset or
+     * acknowledgement of its record.
      *
      * @param lane number of the lane
      * @param partition the partition of the input record

@@ -17,7 +17,8 @@ public interface RecordTransform<K, V> {
 
     /**
      * Transforms one record. The outputs and the offset of the record are committed in the same transaction, or not at
-     * all. If this method throws, the processor discards the outputs of this attempt.
+     * all. With {@link Guarantee#AT_LEAST_ONCE}, the acknowledgement follows the commit. If this method throws, the
+     * processor discards the outputs of this attempt.
      *
      * @param record the input; each attempt receives a copy of its own
      * @param outputs receives the output records. Only this thread may use it, and only until this method returns

@@ -1,8 +1,8 @@
 package io.github.kafkatxn.processor;
 
 /**
- * Thrown by a transform for an input record that no further attempt can process, for example an order with an unknown
- * currency. The processor writes a dead letter immediately, or stops if it has no dead-letter topic.
+ * Thrown by a transform or a deserializer for an input record that no further attempt can process, for example an order
+ * with an unknown currency. The processor writes a dead letter immediately, or stops if it has no dead-letter topic.
  */
 public class RejectedRecordException extends RuntimeException {
     private static final long serialVersionUID = 1L;

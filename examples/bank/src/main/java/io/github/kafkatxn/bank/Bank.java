@@ -37,6 +37,7 @@ public final class Bank {
                     .run();
         }
         if (!reason.isRequested()) {
+            System.err.println(reason);
             System.exit(1);
         }
     }

@@ -29,8 +29,8 @@ public final class OutboxTemplate {
 
     /**
      * Sends a record exactly once if the current transaction commits. This method first flushes changed JPA entities,
-     * unless an entity listener calls it. The flush locks their rows, so transactions that change the same row send
-     * their records in the order of the changes.
+     * except in code that JPA calls, such as an entity listener. The flush locks their rows, so transactions that
+     * change the same row send their records in the order of the changes.
      *
      * <p>The flush can wait for row locks. The insert has a query timeout of 10 seconds; if the database does not
      * respond, only the socket timeout of its driver ends the wait. This method never waits for Kafka.

@@ -15,7 +15,7 @@ import org.apache.kafka.common.config.ConfigDef;
 
 /**
  * The last interceptor of a relay. It undoes what the interceptors of the application have done to the record that
- * stores the position. The next relay would not find a changed record, and would send its batch again.
+ * stores the position. Otherwise the next relay would not find the position, and would send the batch again.
  *
  * <p>This class is public because KafkaProducer creates it.
  */
