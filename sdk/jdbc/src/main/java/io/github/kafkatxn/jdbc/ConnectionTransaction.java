@@ -32,7 +32,7 @@ final class ConnectionTransaction implements JdbcTransaction {
     }
 
     @Override
-    public void checkParticipants(Connection ofTransform) {
+    public void checkParticipants(Connection transformConnection) {
         ManagedDataSources.rejectUnmanaged(dataSource);
     }
 

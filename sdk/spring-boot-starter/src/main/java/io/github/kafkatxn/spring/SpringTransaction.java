@@ -2,6 +2,7 @@ package io.github.kafkatxn.spring;
 
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.time.Duration;
 import java.time.Instant;
@@ -110,24 +111,30 @@ final class SpringTransaction implements JdbcTransaction {
 
     /** Spring binds each connection that a {@code JdbcTemplate} takes during a transaction to the thread. */
     @Override
-    public void checkParticipants(Connection ofTransform) {
+    public void checkParticipants(Connection transformConnection) {
         TransactionSynchronizationManager.getResourceMap().forEach((key, resource) -> {
             if (resource instanceof ConnectionHolder used
                     && !TransactionManagers.resourceKey(key).equals(resourceKey)
-                    && !(key instanceof SingleConnectionDataSource && holds(used, ofTransform))) {
+                    && !(key instanceof SingleConnectionDataSource single
+                            && wraps(single, used, transformConnection))) {
                 throw new ConfigException("The transform has used a second DataSource ("
                         + key.getClass().getName()
-                        + "), which is not part of the transaction of the record. If a change of the transform is"
-                        + " still in that database, undo it: the next start repeats the record. Use the DataSource of the JdbcTransform"
+                        + "), which is not part of the transaction of the record. If the transform has committed"
+                        + " changes there, undo them: the next start repeats the record. Use the DataSource of the JdbcTransform"
                         + " without a wrapper. To read another database, call a method with"
                         + " @Transactional(propagation = NOT_SUPPORTED)");
             }
         });
     }
 
-    private static boolean holds(ConnectionHolder holder, Connection connection) {
-        return holder.getConnectionHandle() != null
-                && connection.equals(DataSourceUtils.getTargetConnection(holder.getConnection()));
+    /** The holder is empty after a suspended transaction, and the data source may refuse a broken connection. */
+    private static boolean wraps(SingleConnectionDataSource source, ConnectionHolder holder, Connection connection) {
+        try {
+            Connection used = holder.getConnectionHandle() == null ? source.getConnection() : holder.getConnection();
+            return connection.equals(DataSourceUtils.getTargetConnection(used));
+        } catch (SQLException e) {
+            return false;
+        }
     }
 
     /**

@@ -122,6 +122,19 @@ class DataSourcesTest {
     }
 
     @Test
+    void aTemplateForTheConnectionJoinsDespiteACallOutsideTheTransaction() {
+        TransactionTemplate outside = new TransactionTemplate(new JdbcTransactionManager(first));
+        outside.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
+
+        assertBookedOnce(
+                failsOnceAfter(first, first, connection -> {
+                    book(new SingleConnectionDataSource(connection, true));
+                    outside.executeWithoutResult(status -> bookings(second));
+                }),
+                first);
+    }
+
+    @Test
     void aTransformMayReadAnotherDatabaseOutsideItsTransaction() {
         TransactionTemplate outside = new TransactionTemplate(new JdbcTransactionManager(first));
         outside.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);

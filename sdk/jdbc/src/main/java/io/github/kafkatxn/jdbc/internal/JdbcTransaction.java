@@ -16,10 +16,10 @@ public interface JdbcTransaction extends AutoCloseable {
      * Checks that the application's changes belong to this transaction. The library calls it before and after each call
      * of the transform, also after an exception, and before the commit.
      *
-     * @param ofTransform the wrapper of {@link #connection()} that the transform receives
+     * @param transformConnection the wrapper of {@link #connection()} that the transform receives
      * @throws org.apache.kafka.common.config.ConfigException if changes may commit separately; the processor stops
      */
-    default void checkParticipants(Connection ofTransform) {}
+    default void checkParticipants(Connection transformConnection) {}
 
     /**
      * The transform has returned for one record. A framework can write and clear its caches before the next record.
