@@ -31,6 +31,7 @@ final class TimeoutAdvice {
                 + settings.properties().get(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
                 + " and max.block.ms=" + settings.maxBlock().toMillis()
                 + ". Check the in-sync replicas of the partitions, and the quota of the producer. With a quota, send"
-                + " fewer records in each transaction. Check that the topics exist, and that no record is larger than max.message.bytes of its topic.";
+                + " fewer records in each transaction. Check that the topics and partitions exist, and that no record"
+                + " is larger than max.message.bytes of its topic.";
     }
 }

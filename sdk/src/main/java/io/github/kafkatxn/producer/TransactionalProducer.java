@@ -208,10 +208,21 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
         end.error().ifPresent(error -> LOG.warn("{}: {}", settings.transactionalId(), error.description()));
         TransactionalProducer<K, V> next = create(settings, keySerializer, valueSerializer);
         TxnResult<TransactionalProducer<K, V>> result = next.init();
-        if (!result.isSuccess()) {
-            next.close(Duration.ofSeconds(1));
+        TxnError error = result.error().orElse(null);
+        if (error == null) {
+            return result;
         }
-        return result;
+        next.close(Duration.ofSeconds(1));
+        // Both producers are closed, so the caller cannot repeat init.
+        return TxnResult.failure(new TxnError(
+                error.operation(),
+                error.category(),
+                error.action(),
+                error.cause(),
+                error.partitions(),
+                error.inDoubt(),
+                error.recordLevel(),
+                error.message().replace("call init again", "call recreate again")));
     }
 
     /**

@@ -93,7 +93,9 @@ final class ConfigurationAdvice {
         } else if (cause instanceof OffsetMetadataTooLarge || cause instanceof InvalidCommitOffsetSizeException) {
             return "the metadata of the offsets (at most the broker's offset.metadata.max.bytes)";
         } else if (cause instanceof UnsupportedVersionException) {
-            return "the version of the brokers or the setting that needs a newer one";
+            return operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS
+                    ? "the brokers, or your code (for at-least-once, call commitSync of the consumer after the commit)"
+                    : "the version of the brokers or the setting that needs a newer one";
         } else if (cause.getClass().getName().equals(KnownExceptions.BOOTSTRAP_RESOLUTION)) {
             return "bootstrap.servers";
         } else if (cause instanceof org.apache.kafka.clients.consumer.InvalidOffsetException) {

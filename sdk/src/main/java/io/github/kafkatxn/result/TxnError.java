@@ -83,7 +83,7 @@ public record TxnError(
                 operation, category, action, cause, partitions, inDoubt, recordLevel, message + " " + detail);
     }
 
-    /** {@return the message without the next step} For code that takes this step itself. */
+    /** {@return the message without the next step} Use it if your code takes this step itself. */
     public String description() {
         int next = message.indexOf(" Next: ");
         int end = next < 0 ? -1 : message.indexOf(". ", next);

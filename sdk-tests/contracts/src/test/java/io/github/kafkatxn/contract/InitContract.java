@@ -46,7 +46,8 @@ abstract class InitContract extends ProducerContract {
 
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(20));
         assertThat(error.action()).isEqualTo(Action.RETRY_CALL);
-        assertThat(error.message()).contains("No broker answers", "127.0.0.1:1");
+        assertThat(error.message()).contains("No broker answers", "127.0.0.1:1", "call init again");
+        assertThat(error(producer.recreate()).message()).contains("call recreate again");
     }
 
     @Test
