@@ -73,7 +73,8 @@ final class AdminQueries implements AutoCloseable {
             } catch (TopicAuthorizationException e) {
                 // The broker does not name the topic.
                 throw new TopicAuthorizationException(
-                        "the principal has no permission to describe the topic " + topic, Set.of(topic));
+                        "the principal of the consumers has no permission to describe the topic " + topic,
+                        Set.of(topic));
             }
         }
         return null;

@@ -16,9 +16,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 public interface RecordTransform<K, V> {
 
     /**
-     * Transforms one record. The outputs and the offset of the record are committed in the same transaction, or not at
-     * all. With {@link Guarantee#AT_LEAST_ONCE}, the acknowledgement follows the commit. If this method throws, the
-     * processor discards the outputs of this attempt.
+     * Transforms one record. The processor commits all outputs of the record, or none. With
+     * {@link Guarantee#EXACTLY_ONCE}, the same transaction contains the offset or acknowledgement of the record. If
+     * this method throws, the processor discards the outputs of this attempt.
      *
      * @param record the input; each attempt receives a copy of its own
      * @param outputs receives the output records. Only this thread may use it, and only until this method returns

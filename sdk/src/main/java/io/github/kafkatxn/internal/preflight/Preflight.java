@@ -212,7 +212,8 @@ public final class Preflight {
             report(
                     Severity.ERROR,
                     "transaction.timeout.ms=" + millis
-                            + " is above transaction.max.timeout.ms of the brokers. Decrease it");
+                            + " is above transaction.max.timeout.ms of the brokers. Decrease it. If you have not set it,"
+                            + " decrease delivery.timeout.ms or request.timeout.ms, from which the processor derives it");
         }
     }
 
