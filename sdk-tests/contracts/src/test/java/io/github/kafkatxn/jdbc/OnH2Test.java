@@ -266,6 +266,24 @@ class OnH2Test extends DatabaseContract {
                 .containsExactly("a");
     }
 
+    @Test
+    void anOutboxThatClosesWithWaitingRowsWarns() throws Exception {
+        Outbox writer = shop.outbox(shop.database);
+        writer.close();
+        Outbox relay = shop.outbox(shop.database(ObservedDataSource.of(shop.pool, step -> {
+            if (step.equals("after commit")) {
+                shop.send(writer, List.of("more"));
+            }
+        })));
+        shop.valuesUntil(shop.payments, "more");
+
+        try (CapturedLog log = new CapturedLog()) {
+            relay.close();
+
+            assertThat(log.lines("still has rows")).hasSize(1);
+        }
+    }
+
     /** In one record batch with tiny records, the producer would report only a timeout. */
     @Test
     void theOutboxReportsARowThatIsTooLargeNextToTinyOnes() throws Exception {

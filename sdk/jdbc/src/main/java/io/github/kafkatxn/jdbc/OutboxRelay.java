@@ -211,6 +211,12 @@ final class OutboxRelay {
                 failure = null;
             }
             if (closing && (records.isEmpty() || System.nanoTime() - closedAt > DRAIN_TIMEOUT.toNanos())) {
+                if (!records.isEmpty() && tables.oldestId().isPresent()) {
+                    LOG.warn(
+                            "{}: the outbox was closed, and {} still has rows. Another instance or the next start sends them",
+                            name,
+                            tables.table());
+                }
                 return;
             }
             closing = isClosedWithin(records.isEmpty() ? pollInterval : Duration.ZERO);
