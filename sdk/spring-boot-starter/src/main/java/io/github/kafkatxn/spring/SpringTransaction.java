@@ -113,10 +113,9 @@ final class SpringTransaction implements JdbcTransaction {
     @Override
     public void checkParticipants(Connection transformConnection) {
         TransactionSynchronizationManager.getResourceMap().forEach((key, resource) -> {
-            if (resource instanceof ConnectionHolder used
+            if (resource instanceof ConnectionHolder
                     && !TransactionManagers.resourceKey(key).equals(resourceKey)
-                    && !(key instanceof SingleConnectionDataSource single
-                            && wraps(single, used, transformConnection))) {
+                    && !(key instanceof SingleConnectionDataSource single && wraps(single, transformConnection))) {
                 throw new ConfigException("The transform has used a second DataSource ("
                         + key.getClass().getName()
                         + "), which is not part of the transaction of the record. If the transform has committed"
@@ -127,11 +126,11 @@ final class SpringTransaction implements JdbcTransaction {
         });
     }
 
-    /** The holder is empty after a suspended transaction, and the data source may refuse a broken connection. */
-    private static boolean wraps(SingleConnectionDataSource source, ConnectionHolder holder, Connection connection) {
+    /** {@return whether the data source wraps this connection} A broken connection counts, because it is an outage. */
+    private static boolean wraps(SingleConnectionDataSource source, Connection connection) {
         try {
-            Connection used = holder.getConnectionHandle() == null ? source.getConnection() : holder.getConnection();
-            return connection.equals(DataSourceUtils.getTargetConnection(used));
+            return connection.isClosed()
+                    || connection.equals(DataSourceUtils.getTargetConnection(source.getConnection()));
         } catch (SQLException e) {
             return false;
         }
