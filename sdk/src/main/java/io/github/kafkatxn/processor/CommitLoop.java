@@ -412,8 +412,8 @@ final class CommitLoop {
     private TxnError withAdvice(TxnError initFailure) {
         String advice = "";
         if (initFailure.cause() instanceof InvalidTxnTimeoutException) {
-            advice = " If you have not set transaction.timeout.ms, lower delivery.timeout.ms or request.timeout.ms,"
-                    + " because the processor derives it from them.";
+            advice = " If you have not set transaction.timeout.ms, decrease delivery.timeout.ms or request.timeout.ms,"
+                    + " from which the processor derives it.";
         } else if (initFailure.cause() instanceof TransactionalIdAuthorizationException) {
             advice = " A processor uses many ids, so allow Write on the transactional id " + lane.settings.groupId
                     + " with the pattern type PREFIXED.";

@@ -67,7 +67,7 @@ public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
         // A ConfigException has its own advice. The processor ends its transactions itself.
         String message = error.cause() instanceof ConfigException
                 ? error.description()
-                : error.message().replace("abort the transaction if one is open, and ", "");
+                : error.message().replace("abort an open transaction or close the producer, and ", "");
         return of(configuration ? Kind.CONFIGURATION : Kind.UNEXPECTED, message, error.cause());
     }
 

@@ -111,7 +111,7 @@ final class ErrorText {
             boolean nothingToEnd = operation == Operation.INIT
                     || operation == Operation.BEGIN
                     || operation == Operation.PARTITIONS_FOR;
-            text.append(nothingToEnd ? "" : "abort the transaction if one is open, and ");
+            text.append(nothingToEnd ? "" : "abort an open transaction or close the producer, and ");
             text.append("change ").append(change).append(" before trying again.");
         }
     }

@@ -110,7 +110,7 @@ class ErrorClassifierInTransactionTest {
                         .withMessage("batch.size"),
                 row(SEND, Errors.TOPIC_AUTHORIZATION_FAILED, USABLE, INVALID_CONFIGURATION, STOP)
                         .withMessage(
-                                "abort the transaction if one is open, and change the permissions (Write on the output topic)"),
+                                "abort an open transaction or close the producer, and change the permissions (Write on the output topic)"),
                 row(SEND, Errors.CLUSTER_AUTHORIZATION_FAILED, USABLE, INVALID_CONFIGURATION, STOP),
                 row(SEND, Errors.INVALID_TOPIC_EXCEPTION, USABLE, INVALID_CONFIGURATION, STOP)
                         .withMessage("change the name of the topic"),
@@ -179,6 +179,6 @@ class ErrorClassifierInTransactionTest {
                 row(call, Errors.INVALID_PRODUCER_EPOCH, USABLE, APPLICATION_RECOVERABLE, RECREATE),
                 row(call, Errors.NOT_LEADER_OR_FOLLOWER, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(call, Errors.UNSUPPORTED_VERSION, USABLE, INVALID_CONFIGURATION, STOP)
-                        .withMessage("abort the transaction if one is open, and change the brokers, or your code"));
+                        .withMessage("for at-least-once, remove the call of acknowledgementsForTransaction"));
     }
 }

@@ -71,7 +71,7 @@ abstract class ProcessorAuthorizationContract extends ProcessorContract {
         StopReason reason = awaitStop(start(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy())));
 
         assertThat(reason.kind()).as(reason.message()).isEqualTo(Kind.CONFIGURATION);
-        assertThat(reason.message()).contains(missing.name(topics)).doesNotContain("abort the transaction");
+        assertThat(reason.message()).contains(missing.name(topics)).doesNotContain("close the producer");
         assertThat(reason.message().contains("PREFIXED")).isEqualTo(missing == Permission.WRITE_TRANSACTIONAL_ID);
         grant(missing, topics);
         start(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
