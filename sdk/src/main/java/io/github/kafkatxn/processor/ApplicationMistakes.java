@@ -1,13 +1,15 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
+import java.nio.channels.ClosedChannelException;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognises exceptions of Spring and Jackson that show a mistake in the application. Such a mistake would turn every
- * record into a dead letter. These libraries are not dependencies, so this class compares class names.
+ * Recognises exceptions that show a mistake in the application. Such a mistake would turn every record into a dead
+ * letter. Spring and Jackson are not dependencies, so this class compares class names.
  */
 final class ApplicationMistakes {
     private static final Set<String> AMBIGUOUS_BEAN =
@@ -37,6 +39,11 @@ final class ApplicationMistakes {
             return StopReason.withoutPeriod(ambiguous.getMessage())
                     + ". Mark the bean that the transform needs as @Primary";
         }
+        if (Causes.find(thrown, ApplicationMistakes::isClosedFile) != null) {
+            return "The transform has used a closed FileChannel. The processor interrupts a transform that takes too"
+                    + " long or loses its partition, and an interrupt closes the channel. Restart the application."
+                    + " To prevent this, open the channel for each record, or use the methods of a RandomAccessFile";
+        }
         Throwable mistake = Causes.find(
                 thrown,
                 cause -> isMissingBean(cause) || Causes.isInstance(cause, SPRING_MISTAKES) || isUnmappableClass(cause));
@@ -46,6 +53,14 @@ final class ApplicationMistakes {
         return Causes.withRoot(StopReason.withoutPeriod(mistake.getMessage()), mistake)
                 + ". Correct the application. If the record itself causes the failure, throw a"
                 + " RejectedRecordException from the transform or the deserializer";
+    }
+
+    /** The interrupted call itself throws a subclass. */
+    private static boolean isClosedFile(Throwable cause) {
+        return cause.getClass() == ClosedChannelException.class
+                && Stream.of(cause.getStackTrace())
+                        .limit(1)
+                        .anyMatch(frame -> frame.getClassName().contains("FileChannel"));
     }
 
     private static boolean isUnmappableClass(Throwable cause) {

@@ -8,7 +8,11 @@ import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -56,7 +60,18 @@ class ApplicationMistakesTest {
                 () -> new JsonMapper().readValue("{}", Runnable.class),
                 () -> new JsonMapper().readValue("{}", Order.class),
                 () -> new JsonMapper().writeValueAsString(new Customer()),
+                ApplicationMistakesTest::readClosedFile,
                 ApplicationMistakesTest::joinMissingTransaction);
+    }
+
+    private static void readClosedFile() {
+        try {
+            FileChannel file = FileChannel.open(Path.of("pom.xml"));
+            file.close();
+            file.size();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static void joinMissingTransaction() {
