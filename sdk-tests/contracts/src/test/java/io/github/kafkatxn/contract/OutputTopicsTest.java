@@ -15,6 +15,7 @@ import io.github.kafkatxn.processor.Topic;
 import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -171,6 +172,25 @@ class OutputTopicsTest {
         }
 
         assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactlyInAnyOrder("first", "second");
+    }
+
+    @Test
+    @SuppressWarnings("unchecked") // The class of the list has no type argument.
+    void theListSerdeOfKafkaWorks(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1");
+        kafka.produce("in", null, "text");
+        Topic<String, List<String>> lists =
+                Topic.of("out", Serdes::String, () -> Serdes.ListSerde(ArrayList.class, Serdes.String()));
+        try (var processor = builder(kafka)
+                .on(IN, (input, outputs) -> outputs.send(lists, null, List.of(input.value())))
+                .build()) {
+            processor.start();
+            eventually("an output or a stop")
+                    .until(() -> !kafka.records("out").isEmpty()
+                            || processor.stopReason().isPresent());
+
+            assertThat(processor.stopReason()).isEmpty();
+        }
     }
 
     @Test

@@ -11,7 +11,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Deserializer;
+import org.apache.kafka.common.serialization.ListSerializer;
 import org.apache.kafka.common.serialization.Serde;
+import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
@@ -140,14 +142,24 @@ public final class TopicSerdes implements AutoCloseable {
         Serde<V> value = null;
         try {
             key = topic.newKeySerde();
-            key.configure(new HashMap<>(properties), true);
+            configure(key, true);
             value = topic.newValueSerde();
-            value.configure(new HashMap<>(properties), false);
+            configure(value, false);
             return new OfTopic<>(key, value);
         } catch (Exception e) {
             Utils.closeQuietly(key, "key serde");
             Utils.closeQuietly(value, "value serde");
             throw new SerdeException(topic, e);
+        }
+    }
+
+    /** Kafka's list serde refuses to be configured if its constructor has received the serde of the elements. */
+    private void configure(Serde<?> serde, boolean isKey) {
+        boolean complete = serde instanceof Serdes.ListSerde<?>
+                && serde.serializer() instanceof ListSerializer<?> list
+                && list.getInnerSerializer() != null;
+        if (!complete) {
+            serde.configure(new HashMap<>(properties), isKey);
         }
     }
 
