@@ -94,8 +94,7 @@ final class ConfigurationAdvice {
             return "the metadata of the offsets (at most the broker's offset.metadata.max.bytes)";
         } else if (cause instanceof UnsupportedVersionException) {
             return operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS
-                    ? "the version of Kafka, or your code (for at-least-once, remove the call of"
-                            + " acknowledgementsForTransaction, and call commitSync of the consumer after the commit)"
+                    ? "the version of Kafka, or your code (for at-least-once, use a ShareProcessor with atLeastOnce())"
                     : "the version of the brokers or the setting that needs a newer one";
         } else if (cause.getClass().getName().equals(KnownExceptions.BOOTSTRAP_RESOLUTION)) {
             return "bootstrap.servers";
