@@ -113,9 +113,10 @@ final class SpringTransaction implements JdbcTransaction {
     @Override
     public void checkParticipants(Connection transformConnection) {
         TransactionSynchronizationManager.getResourceMap().forEach((key, resource) -> {
-            if (resource instanceof ConnectionHolder
+            if (resource instanceof ConnectionHolder used
                     && !TransactionManagers.resourceKey(key).equals(resourceKey)
-                    && !(key instanceof SingleConnectionDataSource single && wraps(single, transformConnection))) {
+                    && !(key instanceof SingleConnectionDataSource single
+                            && wraps(single, used, transformConnection))) {
                 throw new ConfigException("The transform has used a second DataSource ("
                         + key.getClass().getName()
                         + "), which is not part of the transaction of the record. If the transform has committed"
@@ -126,11 +127,18 @@ final class SpringTransaction implements JdbcTransaction {
         });
     }
 
-    /** {@return whether the data source wraps this connection} A broken connection counts, because it is an outage. */
-    private static boolean wraps(SingleConnectionDataSource source, Connection connection) {
+    /**
+     * {@return whether the data source wraps this connection} Also returns true for a closed connection, so that the
+     * processor reports an outage, not a second data source.
+     */
+    private static boolean wraps(SingleConnectionDataSource source, ConnectionHolder holder, Connection connection) {
         try {
-            return connection.isClosed()
-                    || connection.equals(DataSourceUtils.getTargetConnection(source.getConnection()));
+            if (connection.isClosed()) {
+                return true;
+            }
+            // Spring empties the holder when it suspends the transaction.
+            Connection used = holder.getConnectionHandle() == null ? source.getConnection() : holder.getConnection();
+            return connection.equals(DataSourceUtils.getTargetConnection(used));
         } catch (SQLException e) {
             return false;
         }
