@@ -176,12 +176,13 @@ class OutputTopicsTest {
 
     @Test
     @SuppressWarnings("unchecked") // The class of the list has no type argument.
-    void theListSerdeOfKafkaWorks(ReferenceCluster kafka) {
+    void theElementsOfAListSerdeAreConfigured(ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1");
         kafka.produce("in", null, "text");
         Topic<String, List<String>> lists =
                 Topic.of("out", Serdes::String, () -> Serdes.ListSerde(ArrayList.class, Serdes.String()));
         try (var processor = builder(kafka)
+                .producerProperty("serializer.encoding", "UTF-16BE")
                 .on(IN, (input, outputs) -> outputs.send(lists, null, List.of(input.value())))
                 .build()) {
             processor.start();
@@ -191,6 +192,8 @@ class OutputTopicsTest {
 
             assertThat(processor.stopReason()).isEmpty();
         }
+
+        assertThat(kafka.records("out").get(0).value()).endsWith("\0t\0e\0x\0t");
     }
 
     @Test

@@ -11,6 +11,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Deserializer;
+import org.apache.kafka.common.serialization.ListDeserializer;
 import org.apache.kafka.common.serialization.ListSerializer;
 import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
@@ -153,12 +154,15 @@ public final class TopicSerdes implements AutoCloseable {
         }
     }
 
-    /** Kafka's list serde refuses to be configured if its constructor has received the serde of the elements. */
+    /** If its constructor has received the serde of the elements, Kafka's list serde refuses to configure it. */
     private void configure(Serde<?> serde, boolean isKey) {
-        boolean complete = serde instanceof Serdes.ListSerde<?>
-                && serde.serializer() instanceof ListSerializer<?> list
-                && list.getInnerSerializer() != null;
-        if (!complete) {
+        if (serde instanceof Serdes.ListSerde<?>
+                && serde.serializer() instanceof ListSerializer<?> serializer
+                && serde.deserializer() instanceof ListDeserializer<?> deserializer
+                && serializer.getInnerSerializer() != null) {
+            serializer.getInnerSerializer().configure(new HashMap<>(properties), isKey);
+            deserializer.innerDeserializer().configure(new HashMap<>(properties), isKey);
+        } else {
             serde.configure(new HashMap<>(properties), isKey);
         }
     }
