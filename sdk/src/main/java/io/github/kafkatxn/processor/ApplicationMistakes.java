@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.ClosedChannelException;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -40,9 +41,9 @@ final class ApplicationMistakes {
                     + ". Mark the bean that the transform needs as @Primary";
         }
         if (Causes.find(thrown, ApplicationMistakes::isClosedFile) != null) {
-            return "The transform has used a closed FileChannel. The processor interrupts a transform that takes too"
-                    + " long or loses its partition, and an interrupt closes the channel. Restart the application."
-                    + " To prevent this, open the channel for each record, or use the methods of a RandomAccessFile";
+            return "The transform has used a closed file. Either your code has closed it, or an interrupt has: the"
+                    + " processor interrupts a transform that takes too long or loses its partition. Open the file for"
+                    + " each record";
         }
         Throwable mistake = Causes.find(
                 thrown,
@@ -55,12 +56,15 @@ final class ApplicationMistakes {
                 + " RejectedRecordException from the transform or the deserializer";
     }
 
-    /** The interrupted call itself throws a subclass. */
+    /**
+     * A network client can also throw a ClosedChannelException. A file store may repeat the exception of the interrupt.
+     */
     private static boolean isClosedFile(Throwable cause) {
-        return cause.getClass() == ClosedChannelException.class
-                && Stream.of(cause.getStackTrace())
-                        .limit(1)
-                        .anyMatch(frame -> frame.getClassName().contains("FileChannel"));
+        return cause instanceof ClosedByInterruptException
+                || (cause instanceof ClosedChannelException
+                        && Stream.of(cause.getStackTrace())
+                                .limit(1)
+                                .anyMatch(frame -> frame.getClassName().contains("FileChannel")));
     }
 
     private static boolean isUnmappableClass(Throwable cause) {

@@ -11,6 +11,7 @@ import io.github.kafkatxn.processor.Topic;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -61,6 +62,9 @@ class ApplicationMistakesTest {
                 () -> new JsonMapper().readValue("{}", Order.class),
                 () -> new JsonMapper().writeValueAsString(new Customer()),
                 ApplicationMistakesTest::readClosedFile,
+                () -> {
+                    throw new IllegalStateException("the store is closed", new ClosedByInterruptException());
+                },
                 ApplicationMistakesTest::joinMissingTransaction);
     }
 
