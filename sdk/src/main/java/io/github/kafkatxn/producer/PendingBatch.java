@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 final class PendingBatch {
     final List<ProducerRecord<byte[], byte[]>> records;
     final Deadline deadline;
+
+    /** Before Java 24, a virtual thread that waits in {@code Object.wait} would block its carrier thread. */
+    private final CountDownLatch done = new CountDownLatch(1);
 
     /** Why the last attempt was not committed, or why no producer is ready. */
     private @Nullable TxnError lastFailure;
@@ -81,24 +85,27 @@ final class PendingBatch {
      * @param whyNotSent explains a missed deadline if no producer has the batch
      */
     BatchResult await(Supplier<String> whyNotSent) {
+        Exception why = null;
+        try {
+            boolean completed = false;
+            while (!completed && !deadline.hasPassed()) {
+                completed = done.await(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            why = e;
+        }
         BatchResult known;
         ListenerNotifier listeners;
         synchronized (this) {
-            Exception why;
-            try {
-                while (result == null && !deadline.hasPassed()) {
-                    TimeUnit.NANOSECONDS.timedWait(this, deadline.remaining().toNanos());
-                }
-                if (result != null) {
-                    return result;
-                }
+            if (result != null) {
+                return result;
+            }
+            if (why == null) {
                 why = new TimeoutException("the deadline of " + deadline.limit().toMillis() + " ms has passed while "
                         + (sending ? progress() : whyNotSent.get()));
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                why = e;
             }
-            listeners = result == null ? committing : null;
+            listeners = committing;
             known = end(why);
         }
         if (listeners != null && known instanceof BatchResult.InDoubt doubt) {
@@ -174,7 +181,7 @@ final class PendingBatch {
     synchronized boolean complete(BatchResult outcome) {
         if (result == null) {
             result = outcome;
-            notifyAll();
+            done.countDown();
         }
         return result == outcome;
     }

@@ -8,6 +8,7 @@ import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -32,6 +33,23 @@ class PendingBatchTest {
                     .asString()
                     .contains(known ? "topics [out]. " : "waited for their metadata");
         }
+    }
+
+    /** Only a parked virtual thread frees its carrier thread on Java 21. A thread in Object.wait has no blocker. */
+    @Test
+    void aCallerIsParkedWhileItWaits() throws InterruptedException {
+        PendingBatch batch = new PendingBatch(List.of(), Deadline.in(Duration.ofMinutes(1)), null);
+        Thread caller = new Thread(() -> batch.await(() -> ""));
+        caller.start();
+        while (caller.isAlive() && caller.getState() != Thread.State.TIMED_WAITING) {
+            Thread.onSpinWait();
+        }
+
+        Object blocker = LockSupport.getBlocker(caller);
+        batch.end(new IllegalStateException("the pool is closed"));
+        caller.join();
+
+        assertThat(blocker).isNotNull();
     }
 
     @Test
