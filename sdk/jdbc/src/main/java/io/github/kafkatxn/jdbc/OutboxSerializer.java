@@ -7,6 +7,8 @@ import io.github.kafkatxn.internal.serde.TopicSerdes;
 import io.github.kafkatxn.processor.Topic;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.header.Headers;
@@ -19,8 +21,11 @@ final class OutboxSerializer implements AutoCloseable {
     private final Map<String, Object> properties;
     private final RecordSizeLimit limit;
 
-    /** The serdes for each topic name. Each value is its own lock. */
-    private final Map<String, TopicSerdes> topics = new ConcurrentHashMap<>();
+    /** A serializer may wait. In {@code synchronized}, a virtual thread would block its carrier before Java 24. */
+    private record LockedSerdes(TopicSerdes serdes, Lock lock) {}
+
+    /** The serdes for each topic name. */
+    private final Map<String, LockedSerdes> topics = new ConcurrentHashMap<>();
 
     OutboxSerializer(Map<String, Object> properties) {
         this.properties = properties;
@@ -36,11 +41,15 @@ final class OutboxSerializer implements AutoCloseable {
         Headers headers = RecordData.copy(record.headers());
         byte[] key;
         byte[] value;
-        TopicSerdes sameName = topics.computeIfAbsent(name, absent -> new TopicSerdes(properties, Map.of()));
-        synchronized (sameName) {
-            TopicSerdes.OfTopic<K, V> serdes = sameName.of(topic);
+        LockedSerdes sameName = topics.computeIfAbsent(
+                name, absent -> new LockedSerdes(new TopicSerdes(properties, Map.of()), new ReentrantLock()));
+        sameName.lock().lock();
+        try {
+            TopicSerdes.OfTopic<K, V> serdes = sameName.serdes().of(topic);
             key = RecordData.serialize(serdes.keySerializer(), name, headers, record.key());
             value = RecordData.serialize(serdes.valueSerializer(), name, headers, record.value());
+        } finally {
+            sameName.lock().unlock();
         }
         byte[] encoded = RecordCodec.encode(
                 new ProducerRecord<>(name, record.partition(), record.timestamp(), key, value, headers));
@@ -54,9 +63,12 @@ final class OutboxSerializer implements AutoCloseable {
 
     @Override
     public void close() {
-        for (TopicSerdes sameName : topics.values()) {
-            synchronized (sameName) {
-                sameName.close();
+        for (LockedSerdes sameName : topics.values()) {
+            sameName.lock().lock();
+            try {
+                sameName.serdes().close();
+            } finally {
+                sameName.lock().unlock();
             }
         }
     }
