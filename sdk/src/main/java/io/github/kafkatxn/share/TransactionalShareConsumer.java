@@ -213,9 +213,9 @@ public final class TransactionalShareConsumer<K, V> implements AutoCloseable {
      * record to other members, and {@code RENEW} extends its lock. Does not block and does not check the locks. If a
      * lock has expired, the broker rejects the new acknowledgement.
      *
-     * <p>An abort returns before the broker has written its marker. Until then, the broker also rejects
-     * acknowledgements outside of a transaction, and {@code poll} does not report that. The records then wait until
-     * their locks expire. To avoid this delay, wait about 500 ms after the abort.
+     * <p>An abort returns before the broker has written its marker. Until then, the broker rejects acknowledgements
+     * that are not part of a transaction, and {@code poll} does not report that. The records then wait until their
+     * locks expire. To avoid this delay, wait about 500 ms after the abort.
      *
      * @param acknowledgements acknowledgements of this consumer that no transaction contains, or whose transaction was
      *     aborted
