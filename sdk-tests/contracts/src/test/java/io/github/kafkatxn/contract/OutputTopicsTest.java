@@ -179,11 +179,13 @@ class OutputTopicsTest {
     void theElementsOfAListSerdeAreConfigured(ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1");
         kafka.produce("in", null, "text");
-        Topic<String, List<String>> lists =
-                Topic.of("out", Serdes::String, () -> Serdes.ListSerde(ArrayList.class, Serdes.String()));
+        Topic<String, List<List<String>>> lists = Topic.of(
+                "out",
+                Serdes::String,
+                () -> Serdes.ListSerde(ArrayList.class, Serdes.ListSerde(ArrayList.class, Serdes.String())));
         try (var processor = builder(kafka)
                 .producerProperty("serializer.encoding", "UTF-16BE")
-                .on(IN, (input, outputs) -> outputs.send(lists, null, List.of(input.value())))
+                .on(IN, (input, outputs) -> outputs.send(lists, null, List.of(List.of(input.value()))))
                 .build()) {
             processor.start();
             eventually("an output or a stop")

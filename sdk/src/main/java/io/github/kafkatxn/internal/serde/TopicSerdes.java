@@ -154,14 +154,19 @@ public final class TopicSerdes implements AutoCloseable {
         }
     }
 
-    /** If its constructor has received the serde of the elements, Kafka's list serde refuses to configure it. */
+    /** Kafka's list serde rejects {@code configure} if it was created with an element serde, so configure that one. */
     private void configure(Serde<?> serde, boolean isKey) {
-        if (serde instanceof Serdes.ListSerde<?>
-                && serde.serializer() instanceof ListSerializer<?> serializer
-                && serde.deserializer() instanceof ListDeserializer<?> deserializer
-                && serializer.getInnerSerializer() != null) {
-            serializer.getInnerSerializer().configure(new HashMap<>(properties), isKey);
-            deserializer.innerDeserializer().configure(new HashMap<>(properties), isKey);
+        if (serde instanceof Serdes.ListSerde<?>) {
+            Serializer<?> serializer = serde.serializer();
+            while (serializer instanceof ListSerializer<?> list && list.getInnerSerializer() != null) {
+                serializer = list.getInnerSerializer();
+            }
+            Deserializer<?> deserializer = serde.deserializer();
+            while (deserializer instanceof ListDeserializer<?> list && list.innerDeserializer() != null) {
+                deserializer = list.innerDeserializer();
+            }
+            serializer.configure(new HashMap<>(properties), isKey);
+            deserializer.configure(new HashMap<>(properties), isKey);
         } else {
             serde.configure(new HashMap<>(properties), isKey);
         }
