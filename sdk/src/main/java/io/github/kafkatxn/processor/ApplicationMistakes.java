@@ -1,7 +1,6 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
-import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.ClosedChannelException;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -41,9 +40,10 @@ final class ApplicationMistakes {
                     + ". Mark the bean that the transform needs as @Primary";
         }
         if (Causes.find(thrown, ApplicationMistakes::isClosedFile) != null) {
-            return "The transform has used a closed file. Either your code has closed it, or an interrupt has: the"
-                    + " processor interrupts a transform that takes too long or loses its partition. Open the file for"
-                    + " each record";
+            return "The transform has used a closed FileChannel. Either your code has closed it, or an interrupt has:"
+                    + " the processor interrupts a transform that takes too long or loses its partition. After an"
+                    + " interrupt, restart the application. If the record itself causes the failure, throw a"
+                    + " RejectedRecordException";
         }
         Throwable mistake = Causes.find(
                 thrown,
@@ -56,15 +56,12 @@ final class ApplicationMistakes {
                 + " RejectedRecordException from the transform or the deserializer";
     }
 
-    /**
-     * A network client can also throw a ClosedChannelException. A file store may repeat the exception of the interrupt.
-     */
+    /** Sockets throw the same exceptions, so this method checks where the exception comes from. */
     private static boolean isClosedFile(Throwable cause) {
-        return cause instanceof ClosedByInterruptException
-                || (cause instanceof ClosedChannelException
-                        && Stream.of(cause.getStackTrace())
-                                .limit(1)
-                                .anyMatch(frame -> frame.getClassName().contains("FileChannel")));
+        return cause instanceof ClosedChannelException
+                && Stream.of(cause.getStackTrace())
+                        .limit(3)
+                        .anyMatch(frame -> frame.getClassName().contains("FileChannel"));
     }
 
     private static boolean isUnmappableClass(Throwable cause) {

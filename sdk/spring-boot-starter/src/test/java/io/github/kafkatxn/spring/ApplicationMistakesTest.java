@@ -62,9 +62,7 @@ class ApplicationMistakesTest {
                 () -> new JsonMapper().readValue("{}", Order.class),
                 () -> new JsonMapper().writeValueAsString(new Customer()),
                 ApplicationMistakesTest::readClosedFile,
-                () -> {
-                    throw new IllegalStateException("the store is closed", new ClosedByInterruptException());
-                },
+                ApplicationMistakesTest::readFileAfterInterrupt,
                 ApplicationMistakesTest::joinMissingTransaction);
     }
 
@@ -75,6 +73,18 @@ class ApplicationMistakesTest {
             file.size();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    /** A file store can repeat this exception for each later record. */
+    private static void readFileAfterInterrupt() {
+        try (FileChannel file = FileChannel.open(Path.of("pom.xml"))) {
+            Thread.currentThread().interrupt();
+            file.size();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } finally {
+            Thread.interrupted();
         }
     }
 
@@ -108,9 +118,16 @@ class ApplicationMistakesTest {
         assertThat(kafka.records("dead")).isEmpty();
     }
 
-    /** The record names an unknown bean, or its data makes Jackson 2 throw an InvalidDefinitionException. */
+    /**
+     * An unknown bean name, a closed channel that is no file, and data that Jackson 2 reports as an invalid definition.
+     */
     static Stream<Runnable> invalidRecords() {
-        return Stream.of(() -> beans().getBean("refund"), () -> new ObjectMapper().convertValue("a", String[].class));
+        return Stream.of(
+                () -> beans().getBean("refund"),
+                () -> {
+                    throw new UncheckedIOException(new ClosedByInterruptException());
+                },
+                () -> new ObjectMapper().convertValue("a", String[].class));
     }
 
     @ParameterizedTest
