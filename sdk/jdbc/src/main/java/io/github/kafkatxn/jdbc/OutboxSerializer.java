@@ -21,7 +21,10 @@ final class OutboxSerializer implements AutoCloseable {
     private final Map<String, Object> properties;
     private final RecordSizeLimit limit;
 
-    /** A serializer may wait. In {@code synchronized}, a virtual thread would block its carrier before Java 24. */
+    /**
+     * The serdes of a topic and their lock. Before Java 24, {@code synchronized} would pin a virtual thread while a
+     * serializer waits.
+     */
     private record LockedSerdes(TopicSerdes serdes, Lock lock) {}
 
     /** The serdes for each topic name. */
