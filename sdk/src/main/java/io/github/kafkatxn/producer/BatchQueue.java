@@ -21,7 +21,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The batches that wait for a free {@link PooledProducer}, and whether the producers can connect. */
+/**
+ * The batches that wait for a free {@link PooledProducer}, and whether the producers can connect.
+ *
+ * <p>Never log while holding the monitor. Before Java 24, virtual threads that wait for it are pinned, so a virtual
+ * thread that holds the lock of the logger could never release it.
+ */
 final class BatchQueue {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionPool.class);
 
@@ -127,7 +132,7 @@ final class BatchQueue {
                 try {
                     wait();
                 } catch (InterruptedException e) {
-                    LOG.debug("A wait was interrupted", e); // The thread belongs to the pool, and continues.
+                    // The thread belongs to the pool, and continues.
                 }
             } else if (!batch.isDone()) {
                 return batch;
@@ -173,10 +178,14 @@ final class BatchQueue {
         return !waiting.isEmpty() || !failed.isEmpty();
     }
 
-    synchronized void connected(String transactionalId) {
-        connected.incrementAndGet();
-        if (connectFailure != null) {
+    void connected(String transactionalId) {
+        boolean hadFailed;
+        synchronized (this) {
+            connected.incrementAndGet();
+            hadFailed = connectFailure != null;
             connectFailure = null;
+        }
+        if (hadFailed) {
             LOG.info("{}: a producer of the pool is ready now", transactionalId);
         }
     }
@@ -189,17 +198,21 @@ final class BatchQueue {
      * Waiting batches keep this error as the reason for a missed deadline. If no producer is connected and the error is
      * permanent, they fail now.
      */
-    synchronized void cannotConnect(String transactionalId, TxnError error) {
-        if (connectFailure == null && !isStopped()) {
+    void cannotConnect(String transactionalId, TxnError error) {
+        boolean first;
+        synchronized (this) {
+            first = connectFailure == null && !isStopped();
+            connectFailure = error;
+            all().forEach(batch -> batch.failed(error));
+            if (connected.get() == 0 && error.action() == Action.STOP) {
+                all().forEach(batch -> batch.reject(error));
+            }
+        }
+        if (first) {
             LOG.warn(
                     "{}: a producer of the pool cannot be initialised; trying again until it succeeds: {}",
                     transactionalId,
                     error.action() == Action.STOP ? error.message() : error.description());
-        }
-        connectFailure = error;
-        all().forEach(batch -> batch.failed(error));
-        if (connected.get() == 0 && error.action() == Action.STOP) {
-            all().forEach(batch -> batch.reject(error));
         }
     }
 
