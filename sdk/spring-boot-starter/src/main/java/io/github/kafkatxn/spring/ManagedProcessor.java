@@ -10,6 +10,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +33,10 @@ public final class ManagedProcessor {
     private final @Nullable ClassLoader classLoader = Thread.currentThread().getContextClassLoader();
     private volatile StatusTracker tracker = new StatusTracker();
     private volatile @Nullable Processor processor;
+
+    /** Before Java 24, {@code synchronized} would pin the virtual thread of a web request during a restart. */
+    private final Lock lock = new ReentrantLock();
+
     private boolean contextRunning;
 
     /** The processor was started, and is not paused. */
@@ -77,11 +83,13 @@ public final class ManagedProcessor {
      *
      * @throws IllegalStateException if the processor is stopped or has failed
      */
-    public synchronized void pause() {
-        requireStarted().pause();
-        LOG.info("{}: pausing the processor", name);
-        tracker.setPaused(true);
-        shouldRun = false;
+    public void pause() {
+        locked(() -> {
+            requireStarted().pause();
+            LOG.info("{}: pausing the processor", name);
+            tracker.setPaused(true);
+            shouldRun = false;
+        });
     }
 
     /**
@@ -89,13 +97,15 @@ public final class ManagedProcessor {
      *
      * @throws IllegalStateException if the processor is stopped or has failed
      */
-    public synchronized void resume() {
-        requireStarted().resume();
-        if (state() == State.PAUSED) {
-            LOG.info("{}: resuming the processor", name);
-            shouldRun = true;
-            tracker.setPaused(false);
-        }
+    public void resume() {
+        locked(() -> {
+            requireStarted().resume();
+            if (state() == State.PAUSED) {
+                LOG.info("{}: resuming the processor", name);
+                shouldRun = true;
+                tracker.setPaused(false);
+            }
+        });
     }
 
     /**
@@ -105,18 +115,20 @@ public final class ManagedProcessor {
      * @throws IllegalStateException if the application context does not run
      * @throws IllegalArgumentException if a setting is not valid; the old processor then continues
      */
-    public synchronized void restart() {
-        if (!contextRunning) {
-            throw new IllegalStateException(
-                    "cannot start the processor " + name + ": the application context does not run");
-        }
-        try {
-            CompletableFuture.runAsync(this::replaceProcessor, this::startThread)
-                    .join();
-            shouldRun = true;
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof RuntimeException cause ? cause : e;
-        }
+    public void restart() {
+        locked(() -> {
+            if (!contextRunning) {
+                throw new IllegalStateException(
+                        "cannot start the processor " + name + ": the application context does not run");
+            }
+            try {
+                CompletableFuture.runAsync(this::replaceProcessor, this::startThread)
+                        .join();
+                shouldRun = true;
+            } catch (CompletionException e) {
+                throw e.getCause() instanceof RuntimeException cause ? cause : e;
+            }
+        });
     }
 
     /** The threads of a processor inherit the daemon flag and the class loader of the thread that starts them. */
@@ -154,18 +166,31 @@ public final class ManagedProcessor {
         return tracker.state();
     }
 
-    synchronized void contextStarted() {
-        contextRunning = true;
-        // Spring stops a cached test context and starts it again, but does not repeat its ApplicationRunners.
-        if (properties.autoStartup() || shouldRun) {
-            restart();
-        }
+    void contextStarted() {
+        locked(() -> {
+            contextRunning = true;
+            // Spring stops a cached test context and starts it again, but does not repeat its ApplicationRunners.
+            if (properties.autoStartup() || shouldRun) {
+                restart();
+            }
+        });
     }
 
-    synchronized void contextStopped() {
-        contextRunning = false;
-        stop();
-        tracker.setPaused(false);
+    void contextStopped() {
+        locked(() -> {
+            contextRunning = false;
+            stop();
+            tracker.setPaused(false);
+        });
+    }
+
+    private void locked(Runnable change) {
+        lock.lock();
+        try {
+            change.run();
+        } finally {
+            lock.unlock();
+        }
     }
 
     private void stop() {
