@@ -204,8 +204,9 @@ public final class ProcessorBuilder<P extends Processor> {
     }
 
     /**
-     * Creates the threads that run the transforms, for example {@code Thread.ofVirtual().factory()}. The processor
-     * starts {@code lanes * parallelism} of them, and they end when it stops. By default it creates daemon threads.
+     * Creates the threads that run the transforms, for example {@code Thread.ofVirtual().factory()} on Java 24 or
+     * later. The processor starts {@code lanes * parallelism} of them, and they end when it stops. By default it
+     * creates daemon threads.
      *
      * <p>An application server interrupts the threads of its factory when it shuts down. So if a transform returns with
      * the interrupt flag set, the processor discards the outputs and calls the transform again. It does this at most

@@ -3,10 +3,19 @@ package io.github.kafkatxn.producer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.junit.jupiter.api.Test;
 
 class BatchQueueTest {
@@ -24,6 +33,30 @@ class BatchQueueTest {
 
         assertThat(Stream.generate(() -> queue.take(Duration.ZERO)).limit(4))
                 .containsExactly(otherTopic, repeated, untried, alsoRepeated);
+    }
+
+    @Test
+    void theQueueLogsWithoutHoldingItsMonitor() {
+        BatchQueue queue = new BatchQueue(2, "localhost:1");
+        Set<Boolean> held = ConcurrentHashMap.newKeySet();
+        PrintStream before = System.err;
+        System.setErr(new PrintStream(
+                new OutputStream() {
+                    @Override
+                    public void write(int character) {
+                        held.add(Thread.holdsLock(queue));
+                    }
+                },
+                true,
+                StandardCharsets.UTF_8));
+        try {
+            queue.cannotConnect(
+                    "pool", ErrorClassifier.classify(Operation.INIT, new TimeoutException(), Condition.NEW));
+        } finally {
+            System.setErr(before);
+        }
+
+        assertThat(held).containsExactly(false);
     }
 
     private static PendingBatch tried(PendingBatch batch) {
