@@ -6,12 +6,13 @@ import io.github.kafkatxn.internal.client.Timeouts;
 import io.github.resilience4j.core.IntervalFunction;
 import io.github.resilience4j.retry.RetryConfig;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.jspecify.annotations.Nullable;
@@ -165,7 +166,7 @@ public final class ProducerSettings {
     /** Collects settings; not safe for several threads. */
     public static final class Builder {
         private final Map<String, Object> properties = new LinkedHashMap<>();
-        private final List<TransactionListener> listeners = new ArrayList<>();
+        private final Set<TransactionListener> listeners = new LinkedHashSet<>();
         private @Nullable String transactionalId;
         private @Nullable Duration callTimeout;
         private Duration closeTimeout = Duration.ofSeconds(10);
@@ -254,7 +255,7 @@ public final class ProducerSettings {
         }
 
         /**
-         * Adds a listener for transaction events.
+         * Adds a listener for transaction events, unless it was added before.
          *
          * @param listener called on the owner thread, or on the one that closes the producer
          * @return this

@@ -145,6 +145,7 @@ class ProducerSettingsTest {
                 .closeTimeout(Duration.ofSeconds(12))
                 .retry(retry)
                 .listener(listener)
+                .listener(listener)
                 .build();
 
         ProducerSettings other = settings.toBuilder()
