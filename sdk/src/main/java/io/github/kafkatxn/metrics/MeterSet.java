@@ -70,8 +70,9 @@ final class MeterSet {
                 .register(registry);
         if (before.contains(gauge)) {
             throw new IllegalArgumentException("This registry already has the meter " + name + " with the tags "
-                    + common.stream().toList() + ". Use the same TransactionMetrics, close the other one first, or give"
-                    + " each of them its own tag.");
+                    + common.stream().toList()
+                    + ". Close the other TransactionMetrics first, or give each of them its own"
+                    + " tag, as in create(registry, Tags.of(\"processor\", name)).");
         }
         added(gauge);
     }
