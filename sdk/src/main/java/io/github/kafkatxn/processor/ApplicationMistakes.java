@@ -40,10 +40,9 @@ final class ApplicationMistakes {
                     + ". Mark the bean that the transform needs as @Primary";
         }
         if (Causes.find(thrown, ApplicationMistakes::isClosedFile) != null) {
-            return "The transform has used a closed FileChannel. Either your code has closed it, or an interrupt has:"
-                    + " the processor interrupts a transform that takes too long or loses its partition. After an"
-                    + " interrupt, restart the application. If the record itself causes the failure, throw a"
-                    + " RejectedRecordException";
+            return "The transform has used a FileChannel that your code or an interrupt has closed. The processor"
+                    + " interrupts a transform that takes too long or loses its partition. Restart the application. If"
+                    + " your own code opens the channel, open it for each record";
         }
         Throwable mistake = Causes.find(
                 thrown,

@@ -119,7 +119,8 @@ class ApplicationMistakesTest {
     }
 
     /**
-     * An unknown bean name, a closed channel that is no file, and data that Jackson 2 reports as an invalid definition.
+     * An unknown bean name, a closed channel that is not a file, and data that Jackson 2 reports as an invalid
+     * definition.
      */
     static Stream<Runnable> invalidRecords() {
         return Stream.of(

@@ -154,7 +154,10 @@ public final class TopicSerdes implements AutoCloseable {
         }
     }
 
-    /** Kafka's list serde rejects {@code configure} if it was created with an element serde, so configure that one. */
+    /**
+     * Kafka's list serde rejects {@code configure} if it was created with an element serde, so this method configures
+     * the innermost element serde.
+     */
     private void configure(Serde<?> serde, boolean isKey) {
         if (serde instanceof Serdes.ListSerde<?>) {
             Serializer<?> serializer = serde.serializer();
