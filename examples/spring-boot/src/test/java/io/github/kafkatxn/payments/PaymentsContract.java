@@ -159,7 +159,6 @@ abstract class PaymentsContract {
     @ParameterizedTest
     @ValueSource(strings = {"alerts.yaml", "dashboard.json"})
     void theApplicationHasAllMetricsAndLabelsOfTheQueries(String file) throws Exception {
-        List<String> series = get("/actuator/prometheus").body().lines().toList();
         String queries = Files.readString(Path.of("deploy", file)).replace("\\\"", "\"");
         // This application has no outbox. OutboxTest of the starter checks that gauge.
         Pattern selector = Pattern.compile("(?:by \\(([^)]*)\\) [(a-z]+)?(kafka_(?!txn_outbox)\\w+)(?:\\{([^}]*)})?");
@@ -174,10 +173,14 @@ abstract class PaymentsContract {
                     .filter(label -> !label.equals("job"))
                     .map(label -> label.contains("=") ? label : label + "=")
                     .toList();
-            assertThat(series)
-                    .as(query.group())
-                    .filteredOn(line -> line.startsWith(query.group(2) + "{"))
-                    .anySatisfy(line -> assertThat(line).contains(labels));
+            // The meters of a new client appear only at their next refresh.
+            eventually()
+                    .pollDelay(Duration.ZERO)
+                    .untilAsserted(
+                            () -> assertThat(get("/actuator/prometheus").body().lines())
+                                    .as(query.group())
+                                    .filteredOn(line -> line.startsWith(query.group(2) + "{"))
+                                    .anySatisfy(line -> assertThat(line).contains(labels)));
         });
     }
 
