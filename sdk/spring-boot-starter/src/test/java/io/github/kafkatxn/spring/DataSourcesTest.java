@@ -123,26 +123,19 @@ class DataSourcesTest {
 
     @Test
     void aTemplateForTheConnectionJoinsDespiteACallOutsideTheTransaction() {
-        TransactionTemplate outside = new TransactionTemplate(new JdbcTransactionManager(first));
-        outside.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
-
         assertBookedOnce(
                 failsOnceAfter(first, first, connection -> {
                     book(new SingleConnectionDataSource(connection, true));
-                    outside.executeWithoutResult(status -> bookings(second));
+                    readSecondOutsideTheTransaction();
                 }),
                 first);
     }
 
     @Test
     void aTransformMayReadAnotherDatabaseOutsideItsTransaction() {
-        TransactionTemplate outside = new TransactionTemplate(new JdbcTransactionManager(first));
-        outside.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
-
         assertBookedOnce(
                 failsOnceAfter(first, first, connection -> {
-                    outside.executeWithoutResult(
-                            status -> assertThat(bookings(second)).isZero());
+                    readSecondOutsideTheTransaction();
                     book(first);
                 }),
                 first);
@@ -183,6 +176,12 @@ class DataSourcesTest {
             answer.complete(true);
             awaitState(context, State.FAILED);
         });
+    }
+
+    private void readSecondOutsideTheTransaction() {
+        TransactionTemplate outside = new TransactionTemplate(new JdbcTransactionManager(first));
+        outside.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
+        outside.executeWithoutResult(status -> assertThat(bookings(second)).isZero());
     }
 
     private DataSource wrap(String kind) {
