@@ -125,7 +125,8 @@ public final class ProcessorBuilder<P extends Processor> {
      * same transaction. With {@link #atLeastOnce()}, a dead letter can exist twice.
      *
      * <p>A dead letter has the key, value and headers that were read, followed by these headers. Their values are UTF-8
-     * text, shortened or omitted if the record would otherwise be too large for the producer.
+     * text of at most 2,000 characters. They are shortened further, or omitted, if the record would otherwise be too
+     * large for the producer.
      *
      * <table>
      * <caption>Headers of a dead letter</caption>
@@ -270,8 +271,9 @@ public final class ProcessorBuilder<P extends Processor> {
      * processor then repeats the record until the system works again. Use it for the exceptions of libraries; your own
      * code can throw an {@link OutageException}.
      *
-     * <p>The processor calls the predicate with the exception that a transform or serde threw, then with each of its
-     * causes. Each call of this method adds a predicate, and one match is enough.
+     * <p>The processor calls the predicate with the exception that a transform or serde threw, or that explains a
+     * rejected output. It then calls the predicate with each cause. Each call of this method adds a predicate, and one
+     * match is enough.
      *
      * <p>The usual connection errors and timeouts of sockets, HTTP clients, SQL, Spring Data and schema registries are
      * always outages. The guide {@code failures.md} lists them. If the record itself causes such a failure, throw a
@@ -288,8 +290,9 @@ public final class ProcessorBuilder<P extends Processor> {
 
     /**
      * The processor stops if a record waits longer than this for the end of an outage, or if a lane cannot commit for
-     * this time because of the Kafka cluster. Default one year: the processor continues after any outage. In a consumer
-     * group, {@code resume()} restarts this time for each waiting record.
+     * this time because of the Kafka cluster. A running processor with nothing to commit waits for the brokers without
+     * a limit. Default one year: the processor continues after any outage. In a consumer group, {@code resume()}
+     * restarts this time for each waiting record.
      *
      * @param time at least 1 ms
      * @return this

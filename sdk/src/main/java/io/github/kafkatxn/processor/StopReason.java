@@ -40,8 +40,9 @@ public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
          */
         POISON_RECORD,
         /**
-         * An outage or a failure of the Kafka cluster lasted longer than {@link ProcessorBuilder#giveUpAfter}, or a
-         * database transaction lasted 5 minutes longer than {@link ProcessorBuilder#transformTimeout}.
+         * A record waited for the end of an outage, or the processor could not start or commit, for longer than
+         * {@link ProcessorBuilder#giveUpAfter}. Or a database transaction lasted 5 minutes longer than
+         * {@link ProcessorBuilder#transformTimeout}.
          */
         GAVE_UP,
         /** An {@link Error}, or another exception that the processor does not expect; see the cause. */
