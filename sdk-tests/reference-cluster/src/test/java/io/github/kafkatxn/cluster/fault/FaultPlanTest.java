@@ -164,6 +164,19 @@ class FaultPlanTest {
     }
 
     @Test
+    void ruleDelaysARequestForever(ReferenceCluster cluster) throws IOException {
+        FaultRule rule = cluster.faults().on(ApiKey.API_VERSIONS).delay(Duration.ofMillis(Long.MAX_VALUE));
+        try (RawClient client = RawClient.of(cluster);
+                RawClient other = RawClient.of(cluster)) {
+            client.write(RawClient.versionsRequest(), 3);
+            rule.awaitHit();
+
+            assertThat(other.apiVersions().errorCode()).isZero();
+            assertThat(client.receivesNothing()).isTrue();
+        }
+    }
+
+    @Test
     void ruleChangesAResponse(ReferenceCluster cluster) throws IOException {
         cluster.faults()
                 .on(ApiKey.API_VERSIONS)

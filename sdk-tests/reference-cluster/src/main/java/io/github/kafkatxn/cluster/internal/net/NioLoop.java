@@ -249,7 +249,8 @@ final class NioLoop implements EventLoop, AutoCloseable {
         }
 
         Timer add(long millis, Runnable task) {
-            TimerTask timer = new TimerTask(now.getAsLong() + millis, lastNumber++, task);
+            // A test may give Long.MAX_VALUE for "never", which would overflow.
+            TimerTask timer = new TimerTask(now.getAsLong() + Math.min(millis, Long.MAX_VALUE / 2), lastNumber++, task);
             queue.add(timer);
             return () -> queue.remove(timer);
         }
