@@ -95,7 +95,10 @@ final class Lane {
     }
 
     void start() {
-        new Thread(task("a lane", this::run), "kafka-txn-lane " + this).start();
+        Thread thread = new Thread(task("a lane", this::run), "kafka-txn-lane " + this);
+        // A new thread inherits this flag, for example from the common pool or a virtual thread.
+        thread.setDaemon(false);
+        thread.start();
     }
 
     private void run() throws InterruptedException {
@@ -202,6 +205,7 @@ final class Lane {
         queues.forEach(queue -> queue.leaving = true);
         long start = System.nanoTime();
         while (isWorkingOn(queues) && System.nanoTime() - start < limit.toNanos() && !stop.isPast(0.5)) {
+            workers.forEach(TransformWorker::checkTime);
             commits.awaitChange(CHECK_INTERVAL);
         }
         commits.remove(queues);

@@ -92,8 +92,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     }
 
     /**
-     * Starts the processor and returns immediately. Problems such as a missing topic or permission end the processor
-     * later, see {@link #stopReason()}.
+     * Starts the processor and returns immediately. It keeps the JVM alive until it has stopped. Problems such as a
+     * missing topic or permission end the processor later, see {@link #stopReason()}.
      *
      * @throws IllegalStateException if it was started before
      */

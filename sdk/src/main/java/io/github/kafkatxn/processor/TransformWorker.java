@@ -322,7 +322,7 @@ final class TransformWorker {
                                         + " s. Check the database for locks. Set a statement timeout, and a socket timeout in its driver"));
             }
         } else if (seen == State.RUNNING && running.compareTo(limit) > 0) {
-            // This can be long after the limit, because the lane does not call this method during a rebalance.
+            // This can be long after the limit, because a listener or the consumer can block the lane.
             interrupt(record, startedAt, State.TOO_SLOW);
         } else if (running.compareTo(limit.plus(AFTER_INTERRUPT)) > 0
                 && System.nanoTime() - interruptedAt > AFTER_INTERRUPT.toNanos()) {

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.Guarantee;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
+import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.Topic;
@@ -327,5 +329,25 @@ class LaneErrorsTest extends ProcessorContract {
 
         @Override
         public void configure(Map<String, ?> configs) {}
+    }
+
+    /** Otherwise the JVM would end with the status 0 while the processor works. */
+    @Test
+    void aLaneThatADaemonThreadHasStartedKeepsTheJvmAlive() {
+        Topics topics = topics(1);
+        CompletableFuture<Thread> lane = new CompletableFuture<>();
+        ProcessorListener listener = new ProcessorListener() {
+            @Override
+            public void onStarted(int number, Guarantee guarantee) {
+                lane.complete(Thread.currentThread());
+            }
+        };
+        Thread starting =
+                new Thread(() -> start(withDefaults(topics).listener(listener).on(topics.input(), topics.copy())));
+        starting.setDaemon(true);
+
+        starting.start();
+
+        assertThat(lane.join().isDaemon()).isFalse();
     }
 }

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
@@ -54,7 +55,7 @@ class SlowSystemsTest extends ProcessorContract {
         assertCopied(topics);
     }
 
-    /** The listener delays the lane as a rebalance does, for longer than a transform may ignore an interrupt. */
+    /** The listener delays the lane for longer than a transform may ignore an interrupt. */
     @Test
     void aTransformThatTheLaneInterruptsLateIsAttemptedAgain() {
         Topics topics = topics(1);
@@ -82,6 +83,31 @@ class SlowSystemsTest extends ProcessorContract {
                 }));
 
         assertCopied(topics);
+    }
+
+    /** The whole group waits until the first instance has given up its partitions. */
+    @Test
+    void theTransformTimeoutAlsoAppliesDuringARebalance() {
+        Topics topics = topics(2);
+        feed(topics, 0, 1);
+        ProcessorEvents events = new ProcessorEvents();
+        CountDownLatch hanging = new CountDownLatch(1);
+        start(settings(topics, Protocol.CLASSIC, events)
+                .consumerProperty("max.poll.interval.ms", 90_000)
+                .transformTimeout(Duration.ofSeconds(5))
+                .on(topics.input(), (record, outputs) -> {
+                    if (hanging.getCount() > 0) {
+                        hanging.countDown();
+                        new CountDownLatch(1).await();
+                    }
+                    topics.copy().transform(record, outputs);
+                }));
+        await(hanging);
+
+        start(settings(topics, Protocol.CLASSIC).on(topics.input(), topics.copy()));
+
+        assertCopied(topics);
+        assertThat(events.retries()).singleElement().asString().contains("transformTimeout=PT5S");
     }
 
     /** The transform catches the exception of {@code send}, and throws another one without a cause. */
