@@ -159,13 +159,11 @@ final class TopicRecords {
     synchronized void awaitLagZero(String group, Set<String> topics) {
         topics.forEach(this::require);
         long start = System.nanoTime();
-        // A commit returns before its markers make the input records visible.
-        awaitMarkers(start, MAX_WAIT);
-        Map<TopicPartition, Integer> lag = lag(group, topics, 1);
-        while (lag.isEmpty() || lag.values().stream().anyMatch(records -> records > 0)) {
+        Map<TopicPartition, Long> positions = positions(group, topics);
+        while (!areAtTheEnd(positions, start)) {
             if (System.nanoTime() - start > MAX_WAIT.toNanos()) {
                 throw new AssertionError(
-                        lag.isEmpty()
+                        positions.isEmpty()
                                 ? "group " + group + " has neither members nor committed offsets after " + MAX_WAIT
                                         + ". If you have started a processor, its log says why it has not joined."
                                         + " Also check the group id, and that its consumers run and use bootstrapServers() of"
@@ -176,14 +174,24 @@ final class TopicRecords {
                                                 .map(ClusterState.Group::id)
                                                 .toList()
                                 : "group " + group + " still has unprocessed records after " + MAX_WAIT + ": "
-                                        + lag(group, topics, Integer.MAX_VALUE)
+                                        + lag(positions, Integer.MAX_VALUE)
                                         + ". If a processor has stopped or waits, its log says why");
             }
             pause();
-            lag = lag(group, topics, 1);
+            positions = positions(group, topics);
         }
-        // The marker for the offsets can arrive before the markers for the outputs.
+    }
+
+    /**
+     * Counts again after the markers: records can be committed but not visible yet. They may be inputs of the group, or
+     * outputs that the group also reads.
+     */
+    private boolean areAtTheEnd(Map<TopicPartition, Long> positions, long start) {
+        if (positions.isEmpty() || lag(positions, 1).containsValue(1)) {
+            return false;
+        }
         awaitMarkers(start, MAX_WAIT);
+        return !lag(positions, 1).containsValue(1);
     }
 
     private void awaitMarkers(long start, Duration limit) {
@@ -204,16 +212,27 @@ final class TopicRecords {
     }
 
     /**
-     * {@return the number of records that the group has not committed, by partition; empty if there is no such group}
+     * {@return the number of records from each position on}
      *
-     * @param named topics that count even if no member has subscribed to them
      * @param limit where to stop counting in each partition
      */
-    private Map<TopicPartition, Integer> lag(String group, Set<String> named, int limit) {
-        ClusterImage image = controller.call(Controller::image);
+    private Map<TopicPartition, Integer> lag(Map<TopicPartition, Long> positions, int limit) {
         Map<TopicPartition, Integer> lag = new LinkedHashMap<>();
+        positions.forEach((partition, from) ->
+                lag.put(partition, committed(partition, from, limit).size()));
+        return lag;
+    }
+
+    /**
+     * {@return the first offset that the group has not committed, by partition; empty if there is no such group}
+     *
+     * @param named topics that count even if no member has subscribed to them
+     */
+    private Map<TopicPartition, Long> positions(String group, Set<String> named) {
+        ClusterImage image = controller.call(Controller::image);
+        Map<TopicPartition, Long> positions = new LinkedHashMap<>();
         if (image.topic(InternalTopics.OFFSETS).isEmpty()) {
-            return lag;
+            return positions;
         }
         Map<TopicPartition, ClusterState.Offset> offsets = state.offsets(group);
         // In one step, because a classic group seems to read all topics while its first member joins.
@@ -226,16 +245,10 @@ final class TopicRecords {
             for (int i = 0; i < topic.partitions().size(); i++) {
                 TopicPartition partition = new TopicPartition(topic.name(), i);
                 ClusterState.Offset offset = offsets.get(partition);
-                lag.put(
-                        partition,
-                        committed(
-                                        partition,
-                                        offset == null ? shareStart(group, topic, partition) : offset.offset(),
-                                        limit)
-                                .size());
+                positions.put(partition, offset == null ? shareStart(group, topic, partition) : offset.offset());
             }
         }
-        return lag;
+        return positions;
     }
 
     /** {@return the start offset of a share partition, or 0 if the group has not fetched from it as a share group} */

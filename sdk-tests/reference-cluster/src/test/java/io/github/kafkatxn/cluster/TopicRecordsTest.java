@@ -2,6 +2,7 @@ package io.github.kafkatxn.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
@@ -138,17 +139,38 @@ class TopicRecordsTest {
     }
 
     @Test
-    @SuppressWarnings("removal") // A group without a consumer.
     void awaitLagZeroWaitsForTheMarkersOfTheOutputs(ReferenceCluster kafka) throws Exception {
-        kafka.createTopics("in", "out");
-        kafka.produce("in", null, "input");
-        FaultRule marker =
-                kafka.faults().on(ApiKey.WRITE_TXN_MARKERS).topic("out").hold();
         FutureTask<List<TopicRecord>> outputs = new FutureTask<>(() -> {
             kafka.awaitLagZero("g");
             return kafka.records("out");
         });
-        Thread caller = new Thread(outputs);
+
+        commitWithALateMarkerDuring(outputs, kafka);
+
+        assertThat(outputs.get()).extracting(TopicRecord::value).containsExactly("output");
+    }
+
+    @Test
+    void awaitLagZeroWaitsForOutputsThatTheGroupAlsoReads(ReferenceCluster kafka) throws Exception {
+        FutureTask<Set<TopicPartition>> committed = new FutureTask<>(() -> {
+            kafka.awaitLagZero("g", "in", "out");
+            return kafka.state().offsets("g").keySet();
+        });
+
+        commitWithALateMarkerDuring(committed, kafka);
+        commitAll(kafka, "out", 1);
+
+        assertThat(committed.get()).contains(new TopicPartition("out", 0));
+    }
+
+    /** Commits an input with its output while another thread makes the call. The output becomes visible last. */
+    @SuppressWarnings("removal") // A group without a consumer.
+    private static void commitWithALateMarkerDuring(FutureTask<?> call, ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("in", "out");
+        kafka.produce("in", null, "input");
+        FaultRule marker =
+                kafka.faults().on(ApiKey.WRITE_TXN_MARKERS).topic("out").hold();
+        Thread caller = new Thread(call);
         try (var producer = producer(kafka, Map.of("transactional.id", "t"))) {
             producer.initTransactions();
             producer.beginTransaction();
@@ -162,10 +184,9 @@ class TopicRecordsTest {
         }
         marker.awaitHit();
 
-        await().atMost(Duration.ofSeconds(60)).until(() -> outputs.isDone() || isIn(caller, "awaitMarkers"));
+        await().atMost(Duration.ofSeconds(60)).until(() -> call.isDone() || isIn(caller, "awaitMarkers"));
         marker.release();
-
-        assertThat(outputs.get()).extracting(TopicRecord::value).containsExactly("output");
+        await().atMost(Duration.ofSeconds(60)).until(() -> !isIn(caller, "awaitMarkers"));
     }
 
     @Test
@@ -218,6 +239,10 @@ class TopicRecordsTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> kafka.produce("a", null, "x".repeat(2_000_000)))
                 .withMessageStartingWith("topic a rejects the record");
+
+        kafka.close();
+
+        assertThatIllegalStateException().isThrownBy(() -> kafka.records("a")).withMessage("the cluster is closed");
     }
 
     private static KafkaProducer<String, String> producer(ReferenceCluster kafka, Map<String, Object> properties) {

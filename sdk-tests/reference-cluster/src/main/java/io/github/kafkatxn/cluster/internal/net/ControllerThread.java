@@ -45,6 +45,9 @@ public final class ControllerThread implements AutoCloseable {
      * @return the result
      */
     public <T> T call(Function<Controller, T> decide) {
+        if (thread.isShutdown()) {
+            throw new IllegalStateException("the cluster is closed");
+        }
         return BlockingCall.call(thread, "the controller", () -> decide.apply(controller));
     }
 
