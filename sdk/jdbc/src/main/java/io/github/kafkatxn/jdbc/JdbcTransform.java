@@ -98,6 +98,8 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
      * {@return a slower copy of this transform that commits the database transaction after each record} Use it if your
      * SQL relies on that commit, as deferred constraints and temporary tables with {@code ON COMMIT} do. Without it,
      * PostgreSQL's {@code now()} can return the same time for several records.
+     *
+     * <p>In a chain of calls, name the types: {@code JdbcTransform.<String, Order>of(...).withTransactionPerRecord()}.
      */
     public JdbcTransform<K, V> withTransactionPerRecord() {
         return new JdbcTransform<>(database, handler, false);

@@ -99,7 +99,9 @@ public final class Outbox implements AutoCloseable {
         if (connection.getAutoCommit()) {
             throw new IllegalStateException(
                     "Outbox.send needs a database transaction, but the connection is in auto-commit mode."
-                            + " Call setAutoCommit(false), or use @Transactional");
+                            + " Call setAutoCommit(false), make your changes on this connection, and commit it after send."
+                            + " With Spring, call OutboxTemplate.send in a @Transactional method instead: a connection"
+                            + " from DataSource.getConnection() does not join that transaction");
         }
         try {
             new Sql(connection, database.tablePrefix)
