@@ -110,9 +110,9 @@ public final class KafkaTxnAutoConfiguration {
         String id = pool.transactionalId() != null
                 ? pool.transactionalId()
                 : environment.getProperty("spring.application.name");
-        if (id == null) {
+        if (id == null || id.isBlank()) {
             throw new IllegalArgumentException("the TransactionPool needs a prefix for its transactional ids: set"
-                    + " kafka-txn.pool.transactional-id or spring.application.name");
+                    + " kafka-txn.pool.transactional-id, or omit it and set spring.application.name");
         }
         Map<String, Object> producer =
                 clients.producerWithoutPartitioner(POOL, "kafka-txn.pool", pool.producerProperties());

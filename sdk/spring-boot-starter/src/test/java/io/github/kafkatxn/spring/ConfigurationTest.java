@@ -135,6 +135,14 @@ class ConfigurationTest {
     }
 
     @Test
+    void anEmptyIdOfThePoolNamesItsProperty() {
+        application(PAY)
+                .withPropertyValues(PREFIX + "auto-startup=false", "kafka-txn.pool.transactional-id=")
+                .run(context -> assertThatThrownBy(() -> context.getBean("transactionPool"))
+                        .hasMessageContaining("set kafka-txn.pool.transactional-id"));
+    }
+
+    @Test
     void propertiesWithoutABeanFailTheStart() {
         assertFails(
                 application(PAY).withPropertyValues("kafka-txn.processors.paymnets.lanes=2"),
