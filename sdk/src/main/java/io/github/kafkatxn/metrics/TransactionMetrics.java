@@ -45,7 +45,7 @@ import org.apache.kafka.common.TopicPartition;
  * <tr><td>{@code kafka.txn.dead.letters}</td><td>counter</td><td></td>
  * <td>committed dead letters</td></tr>
  * <tr><td>{@code kafka.txn.lag}</td><td>gauge</td><td></td>
- * <td>offsets that the consumer group has not committed yet; not for share groups</td></tr>
+ * <td>uncommitted offsets in the partitions of this instance; not for share groups</td></tr>
  * <tr><td>{@code kafka.txn.waiting.records}</td><td>gauge</td><td></td>
  * <td>input records that wait for their next attempt</td></tr>
  * <tr><td>{@code kafka.txn.outages}</td><td>counter</td><td></td>

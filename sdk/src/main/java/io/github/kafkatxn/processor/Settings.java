@@ -211,7 +211,7 @@ final class Settings {
         require(
                 builder.commitInterval.compareTo(longestInterval) <= 0,
                 "commitInterval=" + builder.commitInterval
-                        + " must be at most half of transaction.timeout.ms, which is "
+                        + " must be at most " + longestInterval.toMillis() + " ms, half of transaction.timeout.ms="
                         + producer.transactionTimeout().toMillis());
         return new Settings(
                 builder,

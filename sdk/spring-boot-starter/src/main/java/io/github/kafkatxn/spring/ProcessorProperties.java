@@ -36,7 +36,8 @@ import org.springframework.boot.convert.DurationUnit;
  * @param transformTimeout Maximum time for one call of a transform. Defaults to 5m.
  * @param giveUpAfter Duration of an outage after which the processor stops. Defaults to 365d.
  * @param shutdownTimeout Maximum time for a stop. Defaults to 80% of spring.lifecycle.timeout-per-shutdown-phase.
- * @param atLeastOnce Whether a share group accepts brokers that cannot acknowledge records in a transaction.
+ * @param atLeastOnce Whether a share group accepts brokers that cannot acknowledge records in a transaction. The value
+ *     false does not undo atLeastOnce() in the definition.
  * @param maxDeliveries Delivery at which a record of a share group becomes a dead letter. Defaults to 5.
  * @param clientProperties Kafka properties of all clients and serdes.
  * @param consumerProperties Kafka properties of the consumers.
