@@ -170,8 +170,8 @@ final class CommitLoop {
     }
 
     /**
-     * KafkaProducer splits a record batch that is too large, but cannot separate a tiny record from a large one before
-     * it. To find such an output, this method flushes after each output that is the largest so far for its topic.
+     * KafkaProducer splits a record batch that is too large, but cannot separate a tiny record from a large one. To
+     * find such an output, this method flushes before and after each output that is the largest so far for its topic.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // After many splits, a future throws a StackOverflowError.
     private static void sendOutputs(
@@ -182,12 +182,16 @@ final class CommitLoop {
         for (ProducerRecord<byte[], byte[]> output : record.outputs) {
             String topic = output.topic();
             batch.topics.add(topic);
+            boolean alone = mayBeTooLarge && RecordSize.of(output) > batch.largestOutputs.getOrDefault(topic, 0);
+            if (alone && !transaction.flush().isSuccess()) {
+                return;
+            }
             transaction.send(output, (metadata, failure) -> {
                 if (failure != null) {
                     batch.failedOutputs.add(new FailedOutput(record, topic, failure));
                 }
             });
-            if (mayBeTooLarge && RecordSize.of(output) > batch.largestOutputs.getOrDefault(topic, 0)) {
+            if (alone) {
                 batch.largestOutputs.put(topic, RecordSize.of(output));
                 if (!transaction.flush().isSuccess()) {
                     return;

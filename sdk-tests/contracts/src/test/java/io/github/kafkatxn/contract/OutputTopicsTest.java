@@ -83,6 +83,29 @@ class OutputTopicsTest {
     }
 
     @Test
+    void aTooLargeOutputAfterATinyOneMakesADeadLetter(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("in:1", "dead:1");
+        try (Admin admin = admin(kafka);
+                var processor = builder(kafka)
+                        .deadLetterTopic("dead")
+                        .producerProperty("transaction.timeout.ms", 4_000)
+                        .on(IN, (input, outputs) -> {
+                            outputs.send(OUT, "k", null);
+                            outputs.send(OUT, "k", "x".repeat(input.value().equals("large") ? 30_000 : 1));
+                        })
+                        .build()) {
+            createOutputTopic(admin, "max.message.bytes", "20000");
+            Collections.nCopies(4, "backlog").forEach(value -> kafka.produce("in", null, value));
+            List.of("large", "last").forEach(value -> kafka.produce("in", null, value));
+            processor.start();
+            kafka.awaitLagZero("g");
+
+            assertThat(kafka.records("out")).hasSize(2 * 5);
+            assertThat(kafka.records("dead")).extracting(TopicRecord::value).containsExactly("large");
+        }
+    }
+
+    @Test
     void manyForbiddenOutputsNeedFewRequests(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("in:1", "dead:1");
         try (Admin admin = admin(kafka);
