@@ -84,7 +84,7 @@ final class CollectedOutputs implements Outputs {
             if (size > limit.bytes()) {
                 throw new RecordTooLargeException("an output for the topic " + name + " has " + size
                         + " bytes, which is more than " + limit + ". Write a smaller output, or increase "
-                        + limit.property() + " of the producers");
+                        + limit.property() + " of the producers. The topic's max.message.bytes must allow it too");
             }
             if (ofBatch && (long) bytes + size > MAX_BATCH_BYTES) {
                 throw new IllegalStateException("the outputs of the batch need more than " + (MAX_BATCH_BYTES >> 20)

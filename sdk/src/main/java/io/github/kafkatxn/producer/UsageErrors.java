@@ -87,7 +87,8 @@ final class UsageErrors {
                         operation,
                         Action.RECREATE,
                         "this producer can no longer be used; close it, create one with the same "
-                                + "transactional.id, and continue at the committed offsets");
+                                + "transactional.id, and continue at the committed offsets (without one, seek to the"
+                                + " first record that you have read)");
             case CLOSED -> refused(operation, Action.RECREATE, "this producer is closed");
         };
     }

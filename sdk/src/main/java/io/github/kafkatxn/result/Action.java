@@ -32,7 +32,7 @@ public enum Action {
      *       batch has no record of the partition. If there is no committed offset, seek to the beginning. The broker
      *       deletes the offsets of the old topic, except one whose commit overlaps the deletion. A seek to that offset
      *       skips records of the new topic. To prevent this, stop the application before you delete an input topic.
-     *   <li>Seek the assigned partitions of other topics to their committed offsets, too.
+     *   <li>Set the positions of other topics as for {@link #ABORT_AND_REPLAY}.
      * </ul>
      *
      * <p>If the abort returns {@link #RECREATE}, replace the producer, and set the positions in the same way.

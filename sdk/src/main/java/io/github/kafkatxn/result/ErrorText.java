@@ -32,7 +32,9 @@ final class ErrorText {
             case ABORT_AND_RESET_POSITIONS ->
                 text.append("abort the transaction, drop the records that were read from the old topic, seek each")
                         .append(" assigned partition of the new topic to its committed offset (without one, to the")
-                        .append(" beginning), and seek the partitions of other topics to their committed offsets.");
+                        .append(" beginning), and seek the partitions of other topics to their committed offsets")
+                        .append(WITHOUT_OFFSET)
+                        .append('.');
             case RECREATE -> {
                 text.append(operation == Operation.CLOSE ? "create a producer" : "close this producer, create one");
                 boolean continues = operation != Operation.INIT && operation != Operation.CLOSE;

@@ -22,6 +22,9 @@ import java.util.function.Function;
  * });
  * }</pre>
  *
+ * <p>If a partition has no committed offset, seek to the first record that you have read from it. {@link Action} has
+ * the complete steps.
+ *
  * <p>Results are immutable and thread-safe. Only {@link #orElseThrow()} throws an exception.
  *
  * @param <T> the value of a success
