@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.internal.client.RecordParts;
 import io.github.kafkatxn.internal.client.RecordSize;
 import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
 import io.github.kafkatxn.processor.ProcessorListener.Settlement;
@@ -172,17 +173,24 @@ final class CommitLoop {
     /**
      * KafkaProducer splits a record batch that is too large, but cannot separate a tiny record from a large one. To
      * find such an output, this method flushes before and after each output that is the largest so far for its topic.
+     * With compression, a smaller output can be too large too. So it also does this for each large output of a record
+     * that has a tiny one.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // After many splits, a future throws a StackOverflowError.
-    private static void sendOutputs(
+    private void sendOutputs(
             BufferedRecord record,
             TransactionContents batch,
             Transaction<byte[], byte[]> transaction,
             boolean mayBeTooLarge) {
+        boolean eachLargeOne = mayBeTooLarge
+                && lane.settings.compresses()
+                && record.outputs.stream().anyMatch(output -> RecordSize.of(output) < RecordParts.TINY_BYTES);
         for (ProducerRecord<byte[], byte[]> output : record.outputs) {
             String topic = output.topic();
             batch.topics.add(topic);
-            boolean alone = mayBeTooLarge && RecordSize.of(output) > batch.largestOutputs.getOrDefault(topic, 0);
+            int size = mayBeTooLarge ? RecordSize.of(output) : 0;
+            boolean alone = size > batch.largestOutputs.getOrDefault(topic, 0)
+                    || (eachLargeOne && size > RecordParts.LARGE_BYTES);
             if (alone && !transaction.flush().isSuccess()) {
                 return;
             }
@@ -192,7 +200,7 @@ final class CommitLoop {
                 }
             });
             if (alone) {
-                batch.largestOutputs.put(topic, RecordSize.of(output));
+                batch.largestOutputs.merge(topic, size, Math::max);
                 if (!transaction.flush().isSuccess()) {
                     return;
                 }

@@ -142,10 +142,8 @@ final class TopicLimits {
         ConfigEntry size = config.get(TopicConfig.MAX_MESSAGE_BYTES_CONFIG);
         ConfigEntry policy = config.get(TopicConfig.CLEANUP_POLICY_CONFIG);
         // The limit applies to the compressed size, which is not known yet.
-        Object compression =
-                lane.settings.producer.properties().getOrDefault(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none");
         return new Limits(
-                size != null && compression.equals("none") ? Integer.parseInt(size.value()) : Integer.MAX_VALUE,
+                size != null && !lane.settings.compresses() ? Integer.parseInt(size.value()) : Integer.MAX_VALUE,
                 policy != null && policy.value().contains(TopicConfig.CLEANUP_POLICY_COMPACT),
                 timestampLimit(config, TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG),
                 timestampLimit(config, TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG),

@@ -21,8 +21,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -82,26 +85,35 @@ class OutputTopicsTest {
         }
     }
 
-    @Test
-    void aTooLargeOutputAfterATinyOneMakesADeadLetter(ReferenceCluster kafka) throws Exception {
+    /** With compression, the brokers accept the outputs of the other records, which are even larger. */
+    @ParameterizedTest
+    @CsvSource({"none, 1", "lz4, 42000"})
+    void aTooLargeOutputBetweenTinyOnesMakesADeadLetter(String compression, int goodBytes, ReferenceCluster kafka)
+            throws Exception {
         kafka.createTopics("in:1", "dead:1");
+        String incompressible =
+                Stream.generate(() -> UUID.randomUUID().toString()).limit(1_000).collect(Collectors.joining());
         try (Admin admin = admin(kafka);
                 var processor = builder(kafka)
                         .deadLetterTopic("dead")
+                        .producerProperty("compression.type", compression)
                         .producerProperty("transaction.timeout.ms", 4_000)
                         .on(IN, (input, outputs) -> {
                             outputs.send(OUT, "k", null);
-                            outputs.send(OUT, "k", "x".repeat(input.value().equals("large") ? 30_000 : 1));
+                            outputs.send(
+                                    OUT, "k", input.value().equals("large") ? incompressible : "x".repeat(goodBytes));
+                            outputs.send(OUT, "k", null);
                         })
                         .build()) {
             createOutputTopic(admin, "max.message.bytes", "20000");
-            Collections.nCopies(4, "backlog").forEach(value -> kafka.produce("in", null, value));
-            List.of("large", "last").forEach(value -> kafka.produce("in", null, value));
+            for (int i = 1; i <= 60; i++) {
+                kafka.produce("in", null, i % 17 == 0 ? "large" : "good");
+            }
             processor.start();
             kafka.awaitLagZero("g");
 
-            assertThat(kafka.records("out")).hasSize(2 * 5);
-            assertThat(kafka.records("dead")).extracting(TopicRecord::value).containsExactly("large");
+            assertThat(kafka.records("out")).hasSize(3 * 57);
+            assertThat(kafka.records("dead")).extracting(TopicRecord::value).containsExactly("large", "large", "large");
         }
     }
 

@@ -11,10 +11,10 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 /** Divides the records of a transaction, so that a broker can reject a record that is too large without delay. */
 public final class RecordParts {
     /** KafkaProducer can add a record below this size to the record batch of a large record, even after a split. */
-    private static final int TINY_BYTES = 200;
+    public static final int TINY_BYTES = 200;
 
     /** Hardly any topic has a smaller {@code max.message.bytes}. */
-    private static final int LARGE_BYTES = 8_000;
+    public static final int LARGE_BYTES = 8_000;
 
     /** Each part waits for the brokers. With more parts, a transaction of valid records would become too slow. */
     private static final int MOST_PARTS = 32;
