@@ -22,7 +22,7 @@ final class UsageErrors {
         String message = operation + " failed: another thread has closed the producer."
                 + (inDoubt ? " The transaction may be committed." : "")
                 + " Next: create a producer with the same transactional.id, and continue at the "
-                + "committed offsets.";
+                + "committed offsets (without one, seek to the first record that you have read).";
         return error(operation, Action.RECREATE, failure, inDoubt, message);
     }
 

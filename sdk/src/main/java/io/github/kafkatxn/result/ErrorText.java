@@ -105,7 +105,10 @@ final class ErrorText {
         String change = ConfigurationAdvice.of(operation, cause);
         if (inDoubt) {
             text.append("close this producer, change ").append(change);
-            text.append(", then create one").append(SAME_ID).append('.');
+            text.append(", then create one")
+                    .append(SAME_ID)
+                    .append(WITHOUT_OFFSET)
+                    .append('.');
         } else if (recordLevel) {
             text.append("abort, and change ").append(change);
             text.append(" before trying again; write a dead letter only if the record itself is invalid.");

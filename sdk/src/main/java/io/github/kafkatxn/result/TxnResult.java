@@ -22,8 +22,8 @@ import java.util.function.Function;
  * });
  * }</pre>
  *
- * <p>If a partition has no committed offset, seek to the first record that you have read from it. {@link Action} has
- * the complete steps.
+ * <p>If a partition has no committed offset, seek to the first record that you have read from it. In a recreated topic,
+ * seek to the beginning instead. {@link Action} has the complete steps.
  *
  * <p>Results are immutable and thread-safe. Only {@link #orElseThrow()} throws an exception.
  *
