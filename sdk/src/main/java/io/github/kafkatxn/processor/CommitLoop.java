@@ -23,6 +23,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.PartitionInfo;
@@ -173,8 +175,8 @@ final class CommitLoop {
     /**
      * KafkaProducer splits a record batch that is too large, but cannot separate a tiny record from a large one. To
      * find such an output, this method flushes before and after each output that is the largest so far for its topic.
-     * With compression, a smaller output can be too large too. So it also does this for each large output of a record
-     * that has a tiny one.
+     * With compression, a smaller output can be too large too. So it also does this for a limited number of large
+     * outputs, if their record has a tiny output for the same topic.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // After many splits, a future throws a StackOverflowError.
     private void sendOutputs(
@@ -182,15 +184,16 @@ final class CommitLoop {
             TransactionContents batch,
             Transaction<byte[], byte[]> transaction,
             boolean mayBeTooLarge) {
-        boolean eachLargeOne = mayBeTooLarge
-                && lane.settings.compresses()
-                && record.outputs.stream().anyMatch(output -> RecordSize.of(output) < RecordParts.TINY_BYTES);
+        Set<String> withTinyOutput =
+                mayBeTooLarge && lane.settings.compresses() ? topicsOfTinyOutputs(record) : Set.of();
         for (ProducerRecord<byte[], byte[]> output : record.outputs) {
             String topic = output.topic();
             batch.topics.add(topic);
             int size = mayBeTooLarge ? RecordSize.of(output) : 0;
             boolean alone = size > batch.largestOutputs.getOrDefault(topic, 0)
-                    || (eachLargeOne && size > RecordParts.LARGE_BYTES);
+                    || (size > RecordParts.LARGE_BYTES
+                            && withTinyOutput.contains(topic)
+                            && batch.sentAlone < RecordParts.MOST_PARTS);
             if (alone && !transaction.flush().isSuccess()) {
                 return;
             }
@@ -200,12 +203,20 @@ final class CommitLoop {
                 }
             });
             if (alone) {
+                batch.sentAlone++;
                 batch.largestOutputs.merge(topic, size, Math::max);
                 if (!transaction.flush().isSuccess()) {
                     return;
                 }
             }
         }
+    }
+
+    private static Set<String> topicsOfTinyOutputs(BufferedRecord record) {
+        return record.outputs.stream()
+                .filter(output -> RecordSize.of(output) < RecordParts.TINY_BYTES)
+                .map(ProducerRecord::topic)
+                .collect(Collectors.toSet());
     }
 
     /** Commits. If the coordinator does not answer, repeats the commit until the transaction timeout has passed. */

@@ -20,6 +20,9 @@ final class TransactionContents {
     /** The size of the largest output of each topic, among those that may be too large. */
     final Map<String, Integer> largestOutputs = new HashMap<>();
 
+    /** The number of outputs that were sent in a record batch of their own, because they may be too large. */
+    int sentAlone;
+
     /** The outputs that the producer could not deliver. Its I/O thread adds them. */
     final Queue<FailedOutput> failedOutputs = new ConcurrentLinkedQueue<>();
     /** The last record of each partition. */

@@ -118,6 +118,32 @@ class OutputTopicsTest {
     }
 
     @Test
+    void manyLargeOutputsNeedFewRequestsAfterATimeout(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1");
+        kafka.produce("in", null, "many");
+        FaultRule outage = kafka.faults().on(ApiKey.PRODUCE).everyTime().answerWith(Errors.NOT_ENOUGH_REPLICAS);
+        ProcessorEvents events = new ProcessorEvents();
+        try (var processor = builder(kafka)
+                .listener(events)
+                .producerProperty("compression.type", "lz4")
+                .producerProperty("transaction.timeout.ms", 4_000)
+                .on(IN, (input, outputs) -> {
+                    outputs.send(OUT, "k", null);
+                    Collections.nCopies(500, "x".repeat(9_000)).forEach(value -> outputs.send(OUT, "k", value));
+                })
+                .build()) {
+            processor.start();
+            eventually("a timeout").until(() -> !events.repeats().isEmpty());
+            FaultRule requests = kafka.faults().on(ApiKey.PRODUCE).everyTime().delay(Duration.ofMillis(1));
+            outage.remove();
+            kafka.awaitLagZero("g");
+
+            assertThat(kafka.records("out")).hasSize(501);
+            assertThat(requests.hits()).isLessThan(250);
+        }
+    }
+
+    @Test
     void manyForbiddenOutputsNeedFewRequests(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("in:1", "dead:1");
         try (Admin admin = admin(kafka);

@@ -17,7 +17,7 @@ public final class RecordParts {
     public static final int LARGE_BYTES = 8_000;
 
     /** Each part waits for the brokers. With more parts, a transaction of valid records would become too slow. */
-    private static final int MOST_PARTS = 32;
+    public static final int MOST_PARTS = 32;
 
     private RecordParts() {}
 
