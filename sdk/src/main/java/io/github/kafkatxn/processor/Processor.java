@@ -250,8 +250,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
 
     /**
      * Stops the processor and waits until it has stopped, at most for the {@linkplain ProcessorBuilder#shutdownTimeout
-     * shutdown timeout}. An interrupt ends the wait but not the stop. A transform or listener that calls this method
-     * does not wait.
+     * shutdown timeout}. An interrupt ends the wait but not the stop. On a thread of the processor, for example in a
+     * transform, this method does not wait.
      */
     @Override
     public final void close() {

@@ -182,7 +182,7 @@ public final class ProcessorBuilder<P extends Processor> {
     /**
      * How many transforms a lane runs at the same time, default 1. Records with the same key in the same partition are
      * transformed one after the other, unless {@link #parallelism(int, TransformOrder)} has set another order. Records
-     * of different topics have no order.
+     * of different topics have no order, and neither have the records of a share group.
      *
      * @param transforms from 1 to 10000
      * @return this

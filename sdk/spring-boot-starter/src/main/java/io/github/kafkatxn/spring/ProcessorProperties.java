@@ -28,7 +28,7 @@ import org.springframework.boot.convert.DurationUnit;
  * @param lanes Number of group members in this instance. Defaults to 1.
  * @param parallelism Number of transforms that a lane runs at the same time. Defaults to 1.
  * @param order Which transforms run in order: those of one key, those of one partition, or none. Needs the property
- *     parallelism, which can be 1. Defaults to key.
+ *     parallelism, which can be 1. A share group ignores it. Defaults to key.
  * @param maxAttempts Number of failed attempts after which a record becomes a dead letter. Defaults to 3.
  * @param outageExceptions Exceptions that mean an outage of another system, in addition to the default ones and those
  *     of the definition.
