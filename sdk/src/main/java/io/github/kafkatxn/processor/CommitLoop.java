@@ -175,8 +175,9 @@ final class CommitLoop {
     /**
      * KafkaProducer splits a record batch that is too large, but cannot separate a tiny record from a large one. To
      * find such an output, this method flushes before and after each output that is the largest so far for its topic.
-     * With compression, a smaller output can be too large too. So it also does this for a limited number of large
-     * outputs, if their record has a tiny output for the same topic.
+     * With compression, a smaller output can be too large too. So it also does this for a large output whose record has
+     * a tiny output for the same topic. After many flushes, it does this only for an output that is a quarter larger
+     * than the largest one. Otherwise the transaction could time out.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // After many splits, a future throws a StackOverflowError.
     private void sendOutputs(
@@ -190,10 +191,10 @@ final class CommitLoop {
             String topic = output.topic();
             batch.topics.add(topic);
             int size = mayBeTooLarge ? RecordSize.of(output) : 0;
-            boolean alone = size > batch.largestOutputs.getOrDefault(topic, 0)
-                    || (size > RecordParts.LARGE_BYTES
-                            && withTinyOutput.contains(topic)
-                            && batch.sentAlone < RecordParts.MOST_PARTS);
+            int largest = batch.largestOutputs.getOrDefault(topic, 0);
+            boolean alone = batch.sentAlone < RecordParts.MOST_PARTS
+                    ? size > largest || (size > RecordParts.LARGE_BYTES && withTinyOutput.contains(topic))
+                    : size - largest > largest / 4;
             if (alone && !transaction.flush().isSuccess()) {
                 return;
             }

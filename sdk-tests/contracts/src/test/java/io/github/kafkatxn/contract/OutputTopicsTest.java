@@ -117,19 +117,22 @@ class OutputTopicsTest {
         }
     }
 
-    @Test
-    void manyLargeOutputsNeedFewRequestsAfterATimeout(ReferenceCluster kafka) {
+    @ParameterizedTest
+    @CsvSource({"lz4, 9000, 0", "none, 100, 1"})
+    void manyOutputsNeedFewRequestsAfterATimeout(String compression, int bytes, int growth, ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1");
         kafka.produce("in", null, "many");
         FaultRule outage = kafka.faults().on(ApiKey.PRODUCE).everyTime().answerWith(Errors.NOT_ENOUGH_REPLICAS);
         ProcessorEvents events = new ProcessorEvents();
         try (var processor = builder(kafka)
                 .listener(events)
-                .producerProperty("compression.type", "lz4")
+                .producerProperty("compression.type", compression)
                 .producerProperty("transaction.timeout.ms", 4_000)
                 .on(IN, (input, outputs) -> {
                     outputs.send(OUT, "k", null);
-                    Collections.nCopies(500, "x".repeat(9_000)).forEach(value -> outputs.send(OUT, "k", value));
+                    for (int i = 0; i < 500; i++) {
+                        outputs.send(OUT, "k", "x".repeat(bytes + i * growth));
+                    }
                 })
                 .build()) {
             processor.start();
