@@ -99,6 +99,8 @@ class RecreatedInputTopicTest {
             ExactlyOnceProcessor processor = start(withLongTimeouts(settings(topics, Protocol.CLASSIC))
                     .consumerProperty("client.id", "reader")
                     .on(topics.input(), topics.copy()));
+            // The lane can commit the two start offsets in separate transactions. The fault must hold neither of them.
+            probe().awaitCommittedOffset(topics.group(), topics.partition(0), 0);
             probe().awaitCommittedOffset(topics.group(), topics.partition(1), 0);
             deleteInputDuringCommit(topics, 1, processor);
             createInputAgain(topics);
