@@ -466,6 +466,8 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
 
     @Override
     public void serve(Duration timeout) throws InterruptedException {
+        // With the consumer protocol, the member epoch changes without a poll. Older brokers reject the previous one.
+        updateGroupMetadata();
         commits.awaitChange(timeout);
     }
 
