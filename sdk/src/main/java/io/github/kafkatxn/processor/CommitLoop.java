@@ -1,7 +1,6 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.RecordParts;
-import io.github.kafkatxn.internal.client.RecordSize;
 import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
 import io.github.kafkatxn.processor.ProcessorListener.Settlement;
 import io.github.kafkatxn.processor.StopReason.Kind;
@@ -23,8 +22,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.PartitionInfo;
@@ -173,11 +170,8 @@ final class CommitLoop {
     }
 
     /**
-     * KafkaProducer splits a record batch that is too large, but cannot separate a tiny record from a large one. To
-     * find such an output, this method flushes before and after each output that is the largest so far for its topic.
-     * With compression, a smaller output can be too large too. So it also does this for a large output whose record has
-     * a tiny output for the same topic. After many flushes, it does this only for an output that is a quarter larger
-     * than the largest one. Otherwise the transaction could time out.
+     * After a timeout, an output may be too large for its topic. This method then sends the rest of the transaction in
+     * {@link RecordParts}, so that a broker can reject that output.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // After many splits, a future throws a StackOverflowError.
     private void sendOutputs(
@@ -185,17 +179,18 @@ final class CommitLoop {
             TransactionContents batch,
             Transaction<byte[], byte[]> transaction,
             boolean mayBeTooLarge) {
-        Set<String> withTinyOutput =
-                mayBeTooLarge && lane.settings.compresses() ? topicsOfTinyOutputs(record) : Set.of();
+        if (mayBeTooLarge && batch.parts == null) {
+            batch.parts = RecordParts.afterTimeout(settings.properties());
+            if (!transaction.flush().isSuccess()) {
+                return;
+            }
+        }
         for (ProducerRecord<byte[], byte[]> output : record.outputs) {
             String topic = output.topic();
             batch.topics.add(topic);
-            int size = mayBeTooLarge ? RecordSize.of(output) : 0;
-            int largest = batch.largestOutputs.getOrDefault(topic, 0);
-            boolean alone = batch.sentAlone < RecordParts.MOST_PARTS
-                    ? size > largest || (size > RecordParts.LARGE_BYTES && withTinyOutput.contains(topic))
-                    : size - largest > largest / 4;
-            if (alone && !transaction.flush().isSuccess()) {
+            if (batch.parts != null
+                    && batch.parts.add(output)
+                    && !transaction.flush().isSuccess()) {
                 return;
             }
             transaction.send(output, (metadata, failure) -> {
@@ -203,21 +198,7 @@ final class CommitLoop {
                     batch.failedOutputs.add(new FailedOutput(record, topic, failure));
                 }
             });
-            if (alone) {
-                batch.sentAlone++;
-                batch.largestOutputs.merge(topic, size, Math::max);
-                if (!transaction.flush().isSuccess()) {
-                    return;
-                }
-            }
         }
-    }
-
-    private static Set<String> topicsOfTinyOutputs(BufferedRecord record) {
-        return record.outputs.stream()
-                .filter(output -> RecordSize.of(output) < RecordParts.TINY_BYTES)
-                .map(ProducerRecord::topic)
-                .collect(Collectors.toSet());
     }
 
     /** Commits. If the coordinator does not answer, repeats the commit until the transaction timeout has passed. */

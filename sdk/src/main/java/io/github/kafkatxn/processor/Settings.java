@@ -252,13 +252,6 @@ final class Settings {
         return own;
     }
 
-    /** {@return whether the producers compress their record batches} */
-    boolean compresses() {
-        return !producer.properties()
-                .getOrDefault(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none")
-                .equals("none");
-    }
-
     /** {@return the properties of an admin client} */
     Map<String, Object> adminProperties(String clientId, Duration timeout) {
         Map<String, Object> own = Bootstrap.connectionProperties(consumerProperties);

@@ -143,7 +143,9 @@ final class TopicLimits {
         ConfigEntry policy = config.get(TopicConfig.CLEANUP_POLICY_CONFIG);
         // The limit applies to the compressed size, which is not known yet.
         return new Limits(
-                size != null && !lane.settings.compresses() ? Integer.parseInt(size.value()) : Integer.MAX_VALUE,
+                size != null && !RecordSize.compresses(lane.settings.producer.properties())
+                        ? Integer.parseInt(size.value())
+                        : Integer.MAX_VALUE,
                 policy != null && policy.value().contains(TopicConfig.CLEANUP_POLICY_COMPACT),
                 timestampLimit(config, TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG),
                 timestampLimit(config, TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG),

@@ -1,7 +1,7 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.internal.client.RecordParts;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -10,6 +10,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.jspecify.annotations.Nullable;
 
 /** The input records of one transaction, their outputs and the offsets to commit. */
 final class TransactionContents {
@@ -17,11 +18,10 @@ final class TransactionContents {
 
     /** The topics of the outputs. */
     final Set<String> topics = new HashSet<>();
-    /** The size of the largest output of each topic, among those that may be too large. */
-    final Map<String, Integer> largestOutputs = new HashMap<>();
 
-    /** The number of outputs that were sent in a record batch of their own, because they may be too large. */
-    int sentAlone;
+    /** Null until the transaction has a record whose outputs may be too large. */
+    @Nullable
+    RecordParts parts;
 
     /** The outputs that the producer could not deliver. Its I/O thread adds them. */
     final Queue<FailedOutput> failedOutputs = new ConcurrentLinkedQueue<>();

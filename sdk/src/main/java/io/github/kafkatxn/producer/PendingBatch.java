@@ -33,6 +33,9 @@ final class PendingBatch {
     private final CountDownLatch done = new CountDownLatch(1);
 
     /** Why the last attempt was not committed, or why no producer is ready. */
+    /** An attempt has timed out. One of the records may be too large for its topic. */
+    volatile boolean timedOut;
+
     private @Nullable TxnError lastFailure;
 
     /** The settings of the last producer that has tried to send this batch; null before the first attempt. */

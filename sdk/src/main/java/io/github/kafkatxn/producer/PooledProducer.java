@@ -197,7 +197,9 @@ final class PooledProducer extends Thread {
         Deadline delivery = unknown == null ? batch.deadline : UnknownPartition.waitWithin(batch.deadline);
         Duration turn = batch.nextTurn(lastDuration);
         TxnError failure = null;
-        for (var parts = RecordParts.of(batch.records).iterator(); parts.hasNext() && failure == null; ) {
+        RecordParts division =
+                batch.timedOut ? RecordParts.afterTimeout(settings.properties()) : RecordParts.forFirstAttempt();
+        for (var parts = division.divide(batch.records).iterator(); parts.hasNext() && failure == null; ) {
             Deadline endOfTurn = delivery.within(turn);
             transaction.sendAll(parts.next(), delivery);
             if (transaction.failure().isEmpty()) {
@@ -263,6 +265,7 @@ final class PooledProducer extends Thread {
         }
         // At the deadline, an interrupt ends a send that waits for the metadata of a missing topic.
         if (failure.cause() instanceof TimeoutException || failure.cause() instanceof InterruptException) {
+            batch.timedOut = true;
             queue.late(batch);
         }
         if (!batch.isDone()) {

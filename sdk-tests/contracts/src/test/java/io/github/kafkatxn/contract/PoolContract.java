@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -29,6 +30,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -401,10 +404,7 @@ abstract class PoolContract extends ProducerContract {
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void aTinyRecordDoesNotHideARecordThatIsTooLargeForItsTopic(int large) {
-        String out = unique("small");
-        NewTopic small = new NewTopic(out, 1, (short) 1).configs(Map.of("max.message.bytes", "10000"));
-        assertThat(probe().admin().createTopics(List.of(small)).all()).succeedsWithin(LONG);
-        probe().awaitLeaders(out, 1);
+        String out = smallTopic();
 
         BatchResult result = pool(1).run(Duration.ofSeconds(30), batch -> {
             for (int i = 0; i < 2; i++) {
@@ -414,6 +414,35 @@ abstract class PoolContract extends ProducerContract {
 
         assertThat(result).asString().contains("RecordTooLargeException", "Next: change the record");
         assertThat(probe().committedValues(out)).isEmpty();
+    }
+
+    /** The first record is the largest one, but the broker accepts it. The first attempt times out. */
+    @Test
+    void aTinyRecordDoesNotHideARecordThatIsTooLargeAfterCompression() {
+        String out = smallTopic();
+        String incompressible =
+                Stream.generate(() -> UUID.randomUUID().toString()).limit(1_000).collect(Collectors.joining());
+        var settings = settings()
+                .property("compression.type", "lz4")
+                .property("request.timeout.ms", 2_000)
+                .property("delivery.timeout.ms", 3_000);
+
+        BatchResult result = pool(settings, 1, StringSerializer::new)
+                .run(
+                        Duration.ofSeconds(30),
+                        batch -> Stream.of("x".repeat(42_000), null, incompressible, null)
+                                .forEach(value -> batch.send(new ProducerRecord<>(out, value))));
+
+        assertThat(result).asString().contains("RecordTooLargeException", "Next: change the record");
+        assertThat(probe().committedValues(out)).isEmpty();
+    }
+
+    private String smallTopic() {
+        String name = unique("small");
+        NewTopic small = new NewTopic(name, 1, (short) 1).configs(Map.of("max.message.bytes", "10000"));
+        assertThat(probe().admin().createTopics(List.of(small)).all()).succeedsWithin(LONG);
+        probe().awaitLeaders(name, 1);
+        return name;
     }
 
     private TransactionPool<String, String> pool(int producers) {

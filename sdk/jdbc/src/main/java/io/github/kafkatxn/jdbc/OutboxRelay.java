@@ -10,7 +10,6 @@ import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.TxnError;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CountDownLatch;
@@ -231,11 +230,12 @@ final class OutboxRelay {
             SortedMap<Long, ProducerRecord<byte[], byte[]>> records)
             throws InterruptedException, ExecutionException, SQLException {
         Transaction<byte[], byte[]> transaction = active.beginTransaction().orElseThrow();
-        for (var parts = RecordParts.of(List.copyOf(records.values())).iterator(); parts.hasNext(); ) {
-            parts.next().forEach(transaction::send);
-            if (parts.hasNext() && !transaction.flush().isSuccess()) {
+        RecordParts parts = RecordParts.forFirstAttempt();
+        for (ProducerRecord<byte[], byte[]> record : records.values()) {
+            if (parts.add(record) && !transaction.flush().isSuccess()) {
                 break;
             }
+            transaction.send(record);
         }
         Future<RecordMetadata> position =
                 PositionGuard.send(transaction, () -> positions.recordFor(transaction.transactionalId(), batch));

@@ -8,50 +8,95 @@ import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
-/** Divides the records of a transaction, so that a broker can reject a record that is too large without delay. */
+/**
+ * Divides the records of one transaction into parts, which the producer must flush separately. KafkaProducer splits a
+ * record batch that is too large for its topic, but cannot separate a tiny record from a large one. It would repeat the
+ * split until the delivery timeout. So no part contains a tiny record and one that may be too large for the same topic.
+ *
+ * <p>Each part waits for the brokers. With too many parts, a transaction of valid records would time out. So a record
+ * is valid if an earlier part had one that was at least as large. After half of the allowed parts, it is also valid if
+ * it is only a little larger. Not thread-safe.
+ */
 public final class RecordParts {
     /** KafkaProducer can add a record below this size to the record batch of a large record, even after a split. */
-    public static final int TINY_BYTES = 200;
+    private static final int TINY_BYTES = 200;
 
     /** Hardly any topic has a smaller {@code max.message.bytes}. */
-    public static final int LARGE_BYTES = 8_000;
+    private static final int LARGE_BYTES = 8_000;
 
-    /** Each part waits for the brokers. With more parts, a transaction of valid records would become too slow. */
-    public static final int MOST_PARTS = 32;
+    private final int alwaysValidBytes;
+    private final int mostParts;
+    private final boolean compressed;
 
-    private RecordParts() {}
+    /** The size of the largest record of each topic in the earlier parts. */
+    private final Map<String, Integer> accepted = new HashMap<>();
+
+    /** The same for those records of the current part that may be too large. */
+    private final Map<String, Integer> large = new HashMap<>();
+
+    private final Set<String> topicsWithTinyRecords = new HashSet<>();
+    private int count = 1;
+
+    private RecordParts(int alwaysValidBytes, int mostParts, boolean compressed) {
+        this.alwaysValidBytes = alwaysValidBytes;
+        this.mostParts = mostParts;
+        this.compressed = compressed;
+    }
+
+    /** Makes few parts, and finds the usual records that are too large. */
+    public static RecordParts forFirstAttempt() {
+        return new RecordParts(LARGE_BYTES, 32, false);
+    }
 
     /**
-     * {@return the records, in parts that the producer must flush separately} KafkaProducer splits a record batch that
-     * is too large for its topic, but cannot separate a tiny record from a large one. It would repeat the split until
-     * the deadline. So no part contains both for one topic, unless an earlier part had a record that was at least as
-     * large, or the part is the 32nd and last one.
+     * Makes more parts. It also covers topics with a very low limit, and compression, with which a record can be too
+     * large although a larger one is valid.
+     *
+     * @param properties the properties of the producer
      */
-    public static List<List<ProducerRecord<byte[], byte[]>>> of(List<ProducerRecord<byte[], byte[]>> records) {
+    public static RecordParts afterTimeout(Map<String, Object> properties) {
+        return new RecordParts(TINY_BYTES, 128, RecordSize.compresses(properties));
+    }
+
+    /** {@return the parts of these records} */
+    public List<List<ProducerRecord<byte[], byte[]>>> divide(List<ProducerRecord<byte[], byte[]>> records) {
         List<List<ProducerRecord<byte[], byte[]>>> parts = new ArrayList<>();
-        Map<String, Integer> accepted = new HashMap<>();
-        Map<String, Integer> large = new HashMap<>();
-        Set<String> tiny = new HashSet<>();
         int from = 0;
-        for (int i = 0; i < records.size() && parts.size() < MOST_PARTS - 1; i++) {
-            String topic = records.get(i).topic();
-            int size = RecordSize.of(records.get(i));
-            boolean isTiny = size < TINY_BYTES;
-            boolean isLarge = size > accepted.getOrDefault(topic, LARGE_BYTES);
-            if ((isTiny && large.containsKey(topic)) || (isLarge && tiny.contains(topic))) {
+        for (int i = 0; i < records.size(); i++) {
+            if (add(records.get(i))) {
                 parts.add(records.subList(from, i));
                 from = i;
-                accepted.putAll(large);
-                large.clear();
-                tiny.clear();
-            }
-            if (isTiny) {
-                tiny.add(topic);
-            } else if (isLarge) {
-                large.merge(topic, size, Math::max);
             }
         }
         parts.add(records.subList(from, records.size()));
         return parts;
+    }
+
+    /** Adds the next record. Returns true if it begins a new part, so that the producer must flush before it. */
+    public boolean add(ProducerRecord<byte[], byte[]> record) {
+        String topic = record.topic();
+        int size = RecordSize.of(record);
+        boolean isTiny = size < TINY_BYTES;
+        boolean isLarge = mayBeTooLarge(size, accepted.getOrDefault(topic, alwaysValidBytes));
+        boolean beginsPart = count < mostParts
+                && (isTiny ? large.containsKey(topic) : isLarge && topicsWithTinyRecords.contains(topic));
+        if (beginsPart) {
+            count++;
+            large.forEach((name, bytes) -> accepted.merge(name, bytes, Math::max));
+            large.clear();
+            topicsWithTinyRecords.clear();
+        }
+        if (isTiny) {
+            topicsWithTinyRecords.add(topic);
+        } else if (isLarge) {
+            large.merge(topic, size, Math::max);
+        }
+        return beginsPart;
+    }
+
+    private boolean mayBeTooLarge(int size, int largestValid) {
+        return count <= mostParts / 2
+                ? size > largestValid || (compressed && size > LARGE_BYTES)
+                : size - largestValid > largestValid / 4;
     }
 }

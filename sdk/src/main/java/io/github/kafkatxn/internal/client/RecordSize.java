@@ -1,5 +1,7 @@
 package io.github.kafkatxn.internal.client;
 
+import java.util.Map;
+import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.utils.Utils;
@@ -16,6 +18,13 @@ public final class RecordSize {
     private static final int FIRST_RECORD_HEADER = 3;
 
     private RecordSize() {}
+
+    /** {@return whether a producer with these properties compresses, so that a broker receives other sizes} */
+    public static boolean compresses(Map<String, Object> properties) {
+        return !properties
+                .getOrDefault(ProducerConfig.COMPRESSION_TYPE_CONFIG, "none")
+                .equals("none");
+    }
 
     /** {@return the estimated size, in bytes, that the producer compares with {@code max.request.size}} */
     public static int of(ProducerRecord<byte[], byte[]> record) {

@@ -3,6 +3,7 @@ package io.github.kafkatxn.internal.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -24,23 +25,48 @@ class RecordPartsTest {
         "a:9001 a:1 a:9002 a:1 a:9003 a:1 a:9004 a:1 a:9005 a:1 a:9006 a:1, 12"
     })
     void onlyATinyRecordNextToTheLargestOneOfItsTopicNeedsAnotherPart(String sizes, int expected) {
-        List<ProducerRecord<byte[], byte[]>> records = Stream.of(sizes.split(" "))
-                .map(each -> new ProducerRecord<byte[], byte[]>(
-                        each.substring(0, 1), new byte[Integer.parseInt(each.substring(2))]))
-                .toList();
+        List<ProducerRecord<byte[], byte[]>> records = records(sizes);
 
-        var parts = RecordParts.of(records);
+        var parts = RecordParts.forFirstAttempt().divide(records);
 
         assertThat(parts).hasSize(expected);
         assertThat(parts.stream().flatMap(List::stream)).containsExactlyElementsOf(records);
     }
 
+    @ParameterizedTest
+    @CsvSource({"none, 2", "lz4, 4"})
+    void afterATimeoutACompressedRecordMayBeTooLargeAlthoughALargerOneIsValid(String compression, int expected) {
+        var parts = RecordParts.afterTimeout(Map.of("compression.type", compression))
+                .divide(records("a:30000 a:1 a:20000 a:1"));
+
+        assertThat(parts).hasSize(expected);
+    }
+
     @Test
     void theNumberOfPartsIsLimited() {
-        List<ProducerRecord<byte[], byte[]>> growing = IntStream.range(0, 100)
-                .mapToObj(i -> new ProducerRecord<byte[], byte[]>("a", new byte[i % 2 == 0 ? 9_000 + i : 1]))
+        List<ProducerRecord<byte[], byte[]>> manyTopics = IntStream.range(0, 200)
+                .mapToObj(i -> new ProducerRecord<byte[], byte[]>("t" + i / 2, new byte[i % 2 == 0 ? 20_000 : 1]))
                 .toList();
 
-        assertThat(RecordParts.of(growing)).hasSize(32);
+        assertThat(RecordParts.forFirstAttempt().divide(manyTopics)).hasSize(32);
+    }
+
+    @Test
+    void afterManyPartsOnlyAMuchLargerRecordNeedsAnotherOne() {
+        List<ProducerRecord<byte[], byte[]>> growing = IntStream.range(0, 100)
+                .mapToObj(i -> new ProducerRecord<byte[], byte[]>(
+                        "a", new byte[i == 98 ? 20_000 : i % 2 == 0 ? 9_000 + i : 1]))
+                .toList();
+
+        var parts = RecordParts.forFirstAttempt().divide(growing);
+
+        assertThat(parts).hasSizeLessThan(24).contains(List.of(growing.get(98)));
+    }
+
+    private static List<ProducerRecord<byte[], byte[]>> records(String sizes) {
+        return Stream.of(sizes.split(" "))
+                .map(each -> new ProducerRecord<byte[], byte[]>(
+                        each.substring(0, 1), new byte[Integer.parseInt(each.substring(2))]))
+                .toList();
     }
 }
