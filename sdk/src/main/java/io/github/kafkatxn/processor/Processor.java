@@ -5,6 +5,7 @@ import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.result.PreflightProblem;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -93,7 +94,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
 
     /**
      * Starts the processor and returns immediately. It keeps the JVM alive until it has stopped. Problems such as a
-     * missing topic or permission end the processor later, see {@link #stopReason()}.
+     * missing topic or permission end the processor later, see {@link #stopReason()}. Unlike {@link #run()}, this
+     * method adds no shutdown hook. For a graceful stop on SIGTERM, call {@link #close()} in your own hook.
      *
      * @throws IllegalStateException if it was started before
      */
@@ -222,7 +224,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     }
 
     /**
-     * Waits until all threads of the processor have ended.
+     * Waits until the processor has stopped. If a transform does not end, the wait ends after the
+     * {@linkplain ProcessorBuilder#shutdownTimeout shutdown timeout}.
      *
      * @param timeout how long to wait at most
      * @return the {@link #stopReason()}; empty if the processor still runs
@@ -230,12 +233,16 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
      */
     public final Optional<StopReason> awaitStop(Duration timeout) throws InterruptedException {
         long start = System.nanoTime();
+        if (stop.pause(timeout)) {
+            return Optional.empty();
+        }
         for (Lane lane : lanes) {
-            if (!lane.awaitEnd(timeout.minusNanos(System.nanoTime() - start))) {
-                return stopReason();
+            Duration left = timeout.minusNanos(System.nanoTime() - start);
+            if (!lane.awaitEnd(Collections.min(List.of(left, stop.remaining())))) {
+                break;
             }
         }
-        return Optional.ofNullable(reason.get());
+        return stopReason();
     }
 
     /**

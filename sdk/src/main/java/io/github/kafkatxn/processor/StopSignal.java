@@ -47,6 +47,6 @@ final class StopSignal {
      * @return whether the whole time has passed
      */
     boolean pause(Duration time) throws InterruptedException {
-        return !requested.await(time.toNanos(), TimeUnit.NANOSECONDS);
+        return !requested.await(TimeUnit.NANOSECONDS.convert(time), TimeUnit.NANOSECONDS);
     }
 }

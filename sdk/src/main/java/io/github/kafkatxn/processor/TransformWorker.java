@@ -329,14 +329,14 @@ final class TransformWorker {
             lane.stop(StopReason.of(
                     Kind.POISON_RECORD,
                     "The transform for " + record + " took longer than transformTimeout=" + limit
-                            + " and ignores the interrupt. Find out where it waits in a thread dump"));
+                            + " and ignores the interrupt. The stack trace of the cause shows where it waits. If it"
+                            + " waits for another system, give the client of that system a timeout below transformTimeout",
+                    stackTrace()));
         }
     }
 
     private void warnAboutSlowTransform(BufferedRecord record, Duration running) {
         if (lane.slowTransforms.allows("slow")) {
-            Exception where = new Exception("the stack trace of the transform");
-            where.setStackTrace(Objects.requireNonNull(thread).getStackTrace());
             LOG.warn(
                     "{}: the transform for {} has run for {} s (transformTimeout={}). The stack trace shows where it"
                             + " waits. If it waits for another system, give the client of that system a shorter timeout",
@@ -344,8 +344,14 @@ final class TransformWorker {
                     record,
                     running.toSeconds(),
                     lane.settings.transformTimeout,
-                    where);
+                    stackTrace());
         }
+    }
+
+    private Exception stackTrace() {
+        Exception where = new Exception("the stack trace of the transform");
+        where.setStackTrace(Objects.requireNonNull(thread).getStackTrace());
+        return where;
     }
 
     /** Makes a call that may wait for a broker. This time does not count for {@code transformTimeout}. */

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.ProcessorListener;
+import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.serialization.Serdes;
@@ -83,6 +85,24 @@ class SlowSystemsTest extends ProcessorContract {
                 }));
 
         assertCopied(topics);
+    }
+
+    @Test
+    void aTransformThatIgnoresTheInterruptStopsTheProcessorWithItsStackTrace() throws InterruptedException {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+        Semaphore socket = new Semaphore(0);
+        var processor = start(settings(topics, Protocol.CLASSIC)
+                .transformTimeout(Duration.ofMillis(100))
+                .shutdownTimeout(Duration.ofSeconds(1))
+                .on(topics.input(), (record, outputs) -> socket.acquireUninterruptibly()));
+
+        StopReason reason = processor.awaitStop(Duration.ofDays(1)).orElseThrow();
+        socket.release();
+
+        assertThat(reason.kind()).isEqualTo(StopReason.Kind.POISON_RECORD);
+        assertThat(reason.cause().orElseThrow()).hasStackTraceContaining("Semaphore.acquireUninterruptibly");
+        assertThat(probe().committedValues(topics.deadLetters())).isEmpty();
     }
 
     /** The whole group waits until the first instance has given up its partitions. */
