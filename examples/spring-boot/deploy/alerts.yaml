@@ -75,7 +75,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The brokers have not answered commits of {{ $labels.processor }} on {{ $labels.instance }} in time.
+          summary: Commits of {{ $labels.processor }} on {{ $labels.instance }} had an unknown outcome.
           description: Check the brokers. A processor finds the outcome itself; a caller of the pool has to check it.
       - alert: KafkaTxnPoolFails
         expr: increase(kafka_txn_failed_batches_total[5m]) > 0

@@ -74,7 +74,7 @@ final class TransactionMeters {
         offsets = counters(OffsetsPath.class, "path", "kafka.txn.offsets", "calls", "Offsets sent to transactions");
         shareAcknowledgements =
                 meters.counter("kafka.txn.share.acknowledgements", "records", "Records acknowledged in transactions");
-        inDoubt = meters.counter("kafka.txn.in.doubt", "transactions", "Commits that no broker answered in time");
+        inDoubt = meters.counter("kafka.txn.in.doubt", "transactions", "Commits whose outcome was unknown");
         failedBatches = meters.counter(
                 "kafka.txn.failed.batches", "batches", "Calls of a pool that returned NotCommitted or InDoubt");
         settled = counters(
@@ -82,7 +82,7 @@ final class TransactionMeters {
                 "settlement",
                 "kafka.txn.in.doubt.settled",
                 "transactions",
-                "Outcomes of commits that no broker answered in time");
+                "Outcomes of commits that were in doubt");
         lanes = counters(Guarantee.class, "guarantee", "kafka.txn.lanes.started", "lanes", "Started lanes");
         processed = meters.counter("kafka.txn.processed", "records", "Committed input records without dead letters");
         deadLetters = meters.counter("kafka.txn.dead.letters", "records", "Committed dead letters");

@@ -89,7 +89,7 @@ import org.apache.kafka.common.TopicPartition;
  * <tr><td>{@code kafka.txn.failed.batches}</td><td>counter</td><td></td>
  * <td>calls of {@code TransactionPool.run} that returned {@code NotCommitted} or {@code InDoubt}</td></tr>
  * <tr><td>{@code kafka.txn.in.doubt}</td><td>counter</td><td></td>
- * <td>transactions whose first commit was not answered in time</td></tr>
+ * <td>transactions whose first commit had a late response, or an error that did not show the outcome</td></tr>
  * <tr><td>{@code kafka.txn.in.doubt.settled}</td><td>counter</td><td>{@code settlement}</td>
  * <td>their outcomes, as far as they are known; see {@link ProcessorListener.Settlement}</td></tr>
  * </tbody>

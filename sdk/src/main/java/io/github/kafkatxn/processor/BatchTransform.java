@@ -23,8 +23,8 @@ public interface BatchTransform<K, V> {
      * @param records from 1 to 250 records, in the order of their offsets
      * @param outputs receives the output records. Only this thread may use it, and only until this method returns
      * @throws Exception if the batch has failed. The processor then calls the transform again with one record at a
-     *     time, to find the record that fails. If one of these calls fails because of an outage, the processor passes
-     *     whole batches again when the outage has ended
+     *     time, to find the record that fails. If one of these calls fails because of an outage, the remaining records
+     *     form a batch again after the outage, but only once
      */
     void transform(List<ConsumerRecord<K, V>> records, Outputs outputs) throws Exception;
 }

@@ -78,7 +78,8 @@ final class ClusterCheck {
                     + missing + " does not exist. Create it, or correct the name";
             throw isTooLate(Duration.ofNanos(System.nanoTime() - firstCheck), settings)
                     ? new ConfigException(message)
-                    : new UnknownTopicOrPartitionException(message + ". The processor waits one minute for the topic");
+                    : new UnknownTopicOrPartitionException(
+                            message + ". The processor waits up to one minute for the topic");
         }
     }
 

@@ -143,7 +143,8 @@ final class DatabasePartition {
         return new ConfigException("The group " + group + " continues " + queue + " at offset " + offset
                 + ", but the database continues at offset " + position + ". " + reason
                 + ". Other partitions are probably affected too: compare their offsets with"
-                + " next_offset in the positions table before the next start. "
+                + " next_offset in the positions table before the next start. Do not move their offsets forward while"
+                + " the outputs table has rows for them, because Kafka may not have these outputs yet. "
                 + unsent + "To " + advice
                 + ", stop all instances and run: kafka-consumer-groups.sh --bootstrap-server HOST:PORT --group " + group
                 + " --topic " + id.topic() + ":"

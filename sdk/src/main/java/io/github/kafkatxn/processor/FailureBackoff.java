@@ -62,7 +62,8 @@ final class FailureBackoff {
         if (failingFor().compareTo(lane.settings.giveUpAfter) > 0) {
             lane.stop(StopReason.of(
                     Kind.GAVE_UP,
-                    "The processor could not commit for longer than giveUpAfter=" + lane.settings.giveUpAfter + ": "
+                    "The processor could not start or commit for longer than giveUpAfter=" + lane.settings.giveUpAfter
+                            + ": "
                             + StopReason.withoutPeriod(error.description())
                             + ". Check the brokers, then start the processor again",
                     error.cause()));

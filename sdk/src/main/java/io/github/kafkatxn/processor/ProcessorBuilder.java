@@ -239,10 +239,14 @@ public final class ProcessorBuilder<P extends Processor> {
 
     /**
      * How long one call of a transform may take, default 5 minutes. After that the processor interrupts it, and the
-     * attempt has failed. Neither {@code max.poll.interval.ms} nor the transaction timeout limits a transform.
+     * attempt has failed. If it still runs 10 s later, the processor stops; a database transform has 5 minutes.
      *
-     * <p>Keep it above the timeouts of the clients that your transform calls. Otherwise the processor does not detect
-     * the outage of a system that stops answering, and good records become dead letters.
+     * <p>The transaction timeout does not limit a transform. But if a rebalance revokes a partition, the processor
+     * waits only 30 s for its transforms, or a third of {@code max.poll.interval.ms} if that is shorter. It then
+     * interrupts them, and the next owner transforms their records again.
+     *
+     * <p>Keep this timeout above the timeouts of the clients that your transform calls. Otherwise the processor does
+     * not detect the outage of a system that stops answering, and good records become dead letters.
      *
      * @param timeout at least 1 ms
      * @return this

@@ -19,7 +19,7 @@ import org.apache.kafka.common.TopicPartition;
  */
 public interface ProcessorListener {
 
-    /** The outcome of a commit that a broker had not answered in time. */
+    /** The outcome of a commit that was in doubt. */
     enum Settlement {
         /** The broker answered a repeated commit. */
         COMMITTED_ON_RETRY,

@@ -268,8 +268,8 @@ public final class Transaction<K, V> {
      * {@linkplain ProducerSettings#callTimeout() call timeout}. If {@link #commit()} has already aborted the
      * transaction, this call succeeds.
      *
-     * @return success after the abort. {@code RETRY_CALL} if the response did not arrive in time; after the third
-     *     unanswered abort, the action is {@code RECREATE}. After any other failure, follow the action of the error.
+     * @return success after the abort. {@code RETRY_CALL} if the response did not arrive in time; after at most three
+     *     unanswered aborts, the action is {@code RECREATE}. After any other failure, follow the action of the error.
      *     Never {@link TxnResult.Abortable}
      */
     public TxnResult<TransactionStats> abort() {

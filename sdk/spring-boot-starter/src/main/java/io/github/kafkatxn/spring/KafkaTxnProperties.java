@@ -10,7 +10,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.convert.DurationUnit;
 
 /**
- * The properties {@code kafka-txn.*}. An unknown property fails the start of the application.
+ * The properties {@code kafka-txn.*}. An unknown property in a configuration file fails the start of the application.
  *
  * @param processors Settings of each processor, by the name of its ProcessorDefinition bean.
  * @param pool Settings of the TransactionPool bean.

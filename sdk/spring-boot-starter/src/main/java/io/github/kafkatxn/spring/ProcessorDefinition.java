@@ -14,8 +14,9 @@ import io.github.kafkatxn.processor.ProcessorBuilder;
  * </pre>
  *
  * <p>The default group id is {@code <spring.application.name>.<bean>}. Without that property, it begins with the full
- * name of the {@code @SpringBootApplication} class. A new group reads its topics from the beginning, so set
- * {@code kafka-txn.processors.<bean>.group-id} to the old id before you change one of these names.
+ * name of the {@code @SpringBootApplication} class. A new group processes all records again, or skips them if its
+ * offset reset is {@code latest}. So set {@code kafka-txn.processors.<bean>.group-id} to the old id before you change
+ * one of these names.
  */
 @FunctionalInterface
 public interface ProcessorDefinition {
