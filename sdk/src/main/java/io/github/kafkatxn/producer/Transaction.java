@@ -1,5 +1,6 @@
 package io.github.kafkatxn.producer;
 
+import io.github.kafkatxn.internal.client.RecordData;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
 import io.github.kafkatxn.result.Action;
@@ -66,6 +67,7 @@ public final class Transaction<K, V> {
     private final Callback observer = this::observe;
     private final TransactionEnd<K, V> end;
     private final TransactionInputs<K, V> inputs;
+    private final boolean hasInterceptors;
 
     private long records;
     private boolean flushed = true;
@@ -74,6 +76,7 @@ public final class Transaction<K, V> {
         this.core = core;
         this.end = new TransactionEnd<>(core, this);
         this.inputs = new TransactionInputs<>(core, this, end);
+        this.hasInterceptors = core.settings.properties().containsKey(ProducerConfig.INTERCEPTOR_CLASSES_CONFIG);
     }
 
     /**
@@ -389,10 +392,23 @@ public final class Transaction<K, V> {
                 : thrown;
     }
 
-    /** KafkaProducer closes the headers of a record, but the application may send it again after an abort. */
-    private static <K, V> ProducerRecord<K, V> copy(ProducerRecord<K, V> record) {
+    /**
+     * The record may be sent again after an abort. But KafkaProducer closes its headers, and an interceptor can
+     * overwrite its bytes.
+     */
+    private ProducerRecord<K, V> copy(ProducerRecord<K, V> record) {
         return new ProducerRecord<>(
-                record.topic(), record.partition(), record.timestamp(), record.key(), record.value(), record.headers());
+                record.topic(),
+                record.partition(),
+                record.timestamp(),
+                copyBytes(record.key()),
+                copyBytes(record.value()),
+                hasInterceptors ? RecordData.copy(record.headers()) : record.headers());
+    }
+
+    @SuppressWarnings("unchecked") // The copy has the type of the original.
+    private <T> T copyBytes(T data) {
+        return hasInterceptors && data instanceof byte[] bytes ? (T) bytes.clone() : data;
     }
 
     /** Waits until everything sent so far is delivered or has failed. */
