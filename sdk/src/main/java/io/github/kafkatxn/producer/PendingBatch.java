@@ -32,10 +32,10 @@ final class PendingBatch {
     /** Before Java 24, a virtual thread that waits in {@code Object.wait} would block its carrier thread. */
     private final CountDownLatch done = new CountDownLatch(1);
 
-    /** Why the last attempt was not committed, or why no producer is ready. */
-    /** An attempt has timed out. One of the records may be too large for its topic. */
-    volatile boolean timedOut;
+    /** An attempt has timed out, and its producer had split record batches. */
+    volatile boolean mayHaveTooLargeRecord;
 
+    /** Why the last attempt was not committed, or why no producer is ready. */
     private @Nullable TxnError lastFailure;
 
     /** The settings of the last producer that has tried to send this batch; null before the first attempt. */

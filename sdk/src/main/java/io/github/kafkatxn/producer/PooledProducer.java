@@ -197,8 +197,9 @@ final class PooledProducer extends Thread {
         Deadline delivery = unknown == null ? batch.deadline : UnknownPartition.waitWithin(batch.deadline);
         Duration turn = batch.nextTurn(lastDuration);
         TxnError failure = null;
-        RecordParts division =
-                batch.timedOut ? RecordParts.afterTimeout(settings.properties()) : RecordParts.forFirstAttempt();
+        RecordParts division = batch.mayHaveTooLargeRecord
+                ? RecordParts.afterTimeout(settings.properties())
+                : RecordParts.forFirstAttempt();
         for (var parts = division.divide(batch.records).iterator(); parts.hasNext() && failure == null; ) {
             Deadline endOfTurn = delivery.within(turn);
             transaction.sendAll(parts.next(), delivery);
@@ -225,6 +226,7 @@ final class PooledProducer extends Thread {
         }
         // With transaction version 1, a late record could become part of the next transaction of this producer.
         boolean late = failure != null && (inDoubt || failure.cause() instanceof TimeoutException);
+        batch.mayHaveTooLargeRecord |= late && hasSplitRecordBatches(producer);
         boolean aborted = !late && transaction.abort().isSuccess();
         if (inDoubt && failure != null) {
             batch.complete(PendingBatch.inDoubt(Operation.COMMIT, failure.cause()));
@@ -232,6 +234,14 @@ final class PooledProducer extends Thread {
             notCommitted(batch, failure);
         }
         return aborted;
+    }
+
+    /** KafkaProducer splits a record batch only after a broker has rejected it as too large. */
+    private static boolean hasSplitRecordBatches(TransactionalProducer<?, ?> producer) {
+        return producer.metrics().values().stream()
+                .anyMatch(metric -> metric.metricName().name().equals("batch-split-total")
+                        && metric.metricValue() instanceof Double splits
+                        && splits > 0);
     }
 
     /** {@return why the transaction was not committed, or null} Repeats an unanswered commit. */
@@ -265,7 +275,6 @@ final class PooledProducer extends Thread {
         }
         // At the deadline, an interrupt ends a send that waits for the metadata of a missing topic.
         if (failure.cause() instanceof TimeoutException || failure.cause() instanceof InterruptException) {
-            batch.timedOut = true;
             queue.late(batch);
         }
         if (!batch.isDone()) {

@@ -14,7 +14,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
  * split until the delivery timeout. So no part contains a tiny record and one that may be too large for the same topic.
  *
  * <p>Each part waits for the brokers. With too many parts, a transaction of valid records would time out. So a record
- * is valid if an earlier part had one that was at least as large. After half of the allowed parts, it is also valid if
+ * is valid if an earlier part had one that was at least as large. After {@code exactParts} parts, it is also valid if
  * it is only a little larger. Not thread-safe.
  */
 public final class RecordParts {
@@ -25,6 +25,7 @@ public final class RecordParts {
     private static final int LARGE_BYTES = 8_000;
 
     private final int alwaysValidBytes;
+    private final int exactParts;
     private final int mostParts;
     private final boolean compressed;
 
@@ -37,15 +38,16 @@ public final class RecordParts {
     private final Set<String> topicsWithTinyRecords = new HashSet<>();
     private int count = 1;
 
-    private RecordParts(int alwaysValidBytes, int mostParts, boolean compressed) {
+    private RecordParts(int alwaysValidBytes, int exactParts, int mostParts, boolean compressed) {
         this.alwaysValidBytes = alwaysValidBytes;
+        this.exactParts = exactParts;
         this.mostParts = mostParts;
         this.compressed = compressed;
     }
 
     /** Makes few parts, and finds the usual records that are too large. */
     public static RecordParts forFirstAttempt() {
-        return new RecordParts(LARGE_BYTES, 32, false);
+        return new RecordParts(LARGE_BYTES, 32, 32, false);
     }
 
     /**
@@ -55,7 +57,7 @@ public final class RecordParts {
      * @param properties the properties of the producer
      */
     public static RecordParts afterTimeout(Map<String, Object> properties) {
-        return new RecordParts(TINY_BYTES, 128, RecordSize.compresses(properties));
+        return new RecordParts(TINY_BYTES, 64, 128, RecordSize.compresses(properties));
     }
 
     /** {@return the parts of these records} */
@@ -95,7 +97,7 @@ public final class RecordParts {
     }
 
     private boolean mayBeTooLarge(int size, int largestValid) {
-        return count <= mostParts / 2
+        return count <= exactParts
                 ? size > largestValid || (compressed && size > LARGE_BYTES)
                 : size - largestValid > largestValid / 4;
     }

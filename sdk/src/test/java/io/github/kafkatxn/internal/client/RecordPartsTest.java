@@ -53,14 +53,15 @@ class RecordPartsTest {
 
     @Test
     void afterManyPartsOnlyAMuchLargerRecordNeedsAnotherOne() {
-        List<ProducerRecord<byte[], byte[]>> growing = IntStream.range(0, 100)
+        List<ProducerRecord<byte[], byte[]>> growing = IntStream.range(0, 200)
                 .mapToObj(i -> new ProducerRecord<byte[], byte[]>(
-                        "a", new byte[i == 98 ? 20_000 : i % 2 == 0 ? 9_000 + i : 1]))
+                        "a", new byte[i == 198 ? 20_000 : i % 2 == 0 ? 9_000 + i : 1]))
                 .toList();
 
-        var parts = RecordParts.forFirstAttempt().divide(growing);
-
-        assertThat(parts).hasSizeLessThan(24).contains(List.of(growing.get(98)));
+        assertThat(RecordParts.afterTimeout(Map.of()).divide(growing))
+                .hasSizeLessThan(72)
+                .contains(List.of(growing.get(198)));
+        assertThat(RecordParts.forFirstAttempt().divide(growing)).hasSize(32);
     }
 
     private static List<ProducerRecord<byte[], byte[]>> records(String sizes) {
