@@ -141,7 +141,8 @@ public interface ProcessorListener {
     default void onOutageEnded(int lane, Duration duration) {}
 
     /**
-     * A transaction was not committed. The lane sends its outputs again in another transaction.
+     * A transaction was not committed. The lane sends its outputs again in another transaction. The lane does not call
+     * this method if a broker has rejected an output, or if only the previous transaction has failed.
      *
      * @param lane number of the lane
      * @param error the reason

@@ -229,7 +229,7 @@ public final class ProducerSettings {
         }
 
         /**
-         * How long {@link TransactionalProducer#close()} may take. Default 10 s.
+         * How long {@link TransactionalProducer#close()} or {@link TransactionPool#close()} may take. Default 10 s.
          *
          * @param timeout at least 1 ms: with 0, an open transaction would block read_committed consumers until its
          *     timeout

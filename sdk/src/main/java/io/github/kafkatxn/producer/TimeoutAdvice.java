@@ -30,7 +30,8 @@ final class TimeoutAdvice {
                 + ") are running and respond within request.timeout.ms="
                 + settings.properties().get(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
                 + " and max.block.ms=" + settings.maxBlock().toMillis()
-                + ". Check the in-sync replicas of the partitions, and the quota of the producer. With a quota, send"
+                + ". If they are slower, increase these properties."
+                + " Check the in-sync replicas of the partitions, and the quota of the producer. With a quota, send"
                 + " fewer records in each transaction. Check that the topics and partitions exist, and that no record"
                 + " is larger than max.message.bytes of its topic.";
     }

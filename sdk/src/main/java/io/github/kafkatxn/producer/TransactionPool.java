@@ -109,8 +109,8 @@ public final class TransactionPool<K, V> implements AutoCloseable {
      * Starts a pool. Its producers connect in the background, and try again until they succeed.
      *
      * <p>The transaction timeout is 10 s, unless you set {@code transaction.timeout.ms}. If your
-     * {@code delivery.timeout.ms}, {@code request.timeout.ms} or {@code linger.ms} needs more time, it is longer. For a
-     * delivery timeout above 40 s, or if {@code request.timeout.ms} plus {@code linger.ms} is above 30 s, set
+     * {@code delivery.timeout.ms}, {@code request.timeout.ms} or {@code linger.ms} needs more time, it is longer. If
+     * the delivery timeout, or {@code request.timeout.ms} plus {@code linger.ms}, is above 40 s, set
      * {@code transaction.timeout.ms} and {@code delivery.timeout.ms} yourself.
      *
      * @param settings for all producers. The pool adds a suffix to the transactional id, so its ACL must have the

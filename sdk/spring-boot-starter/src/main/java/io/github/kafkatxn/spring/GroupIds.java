@@ -56,7 +56,8 @@ final class GroupIds {
             LOG.warn(
                     "{}: the processor uses the group {}, which is named after the application class."
                             + " If you rename that class or set spring.application.name,"
-                            + " a new group processes all records again. To prevent this, set"
+                            + " a new group processes all records again, or skips them if its offset reset is latest."
+                            + " To prevent this, set"
                             + " kafka-txn.processors.{}.group-id={}",
                     beanName,
                     id,

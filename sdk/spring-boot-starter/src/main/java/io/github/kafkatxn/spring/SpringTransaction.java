@@ -122,7 +122,7 @@ final class SpringTransaction implements JdbcTransaction {
                         + "), which is not part of the transaction of the record. If the transform has committed"
                         + " changes there, undo them: the next start repeats the record. Use the DataSource of the JdbcTransform"
                         + " without a wrapper. To read another database, call a method with"
-                        + " @Transactional(propagation = NOT_SUPPORTED)");
+                        + " @Transactional(propagation = NOT_SUPPORTED), and use withTransactionPerRecord()");
             }
         });
     }
