@@ -52,9 +52,6 @@ final class BufferedRecord {
     /** The record has joined a batch again after an outage. */
     boolean rejoined;
 
-    /** A transaction with this record has timed out. One of its outputs may be too large for its topic. */
-    boolean timedOut;
-
     /** Other records wait until this one is transformed; guarded by {@link TransformQueue}. */
     volatile boolean holdsOthers;
 

@@ -141,13 +141,15 @@ final class CommitLoop {
     private @Nullable TxnError send(TransactionContents batch, Transaction<byte[], byte[]> transaction)
             throws InterruptedException {
         boolean separately = commits.usesSmallTransactions();
+        RecordParts parts =
+                lane.topicLimits.expectsTooLargeOutputs() ? RecordParts.afterTimeout(settings.properties()) : null;
         List<BufferedRecord> records = commits.take(batch);
         while (!records.isEmpty()) {
             // The commit of the previous transaction can raise the size limit of this one. Sending that many records
             // one by one could exceed the transaction timeout.
             separately &= commits.usesSmallTransactions();
             for (BufferedRecord record : records) {
-                sendOutputs(record, batch, transaction, separately || record.timedOut);
+                sendOutputs(record, batch, transaction, parts);
                 if (separately && !transaction.flush().isSuccess()) {
                     break;
                 }
@@ -169,28 +171,17 @@ final class CommitLoop {
         return error;
     }
 
-    /**
-     * After a timeout, an output may be too large for its topic. This method then sends the rest of the transaction in
-     * {@link RecordParts}, so that a broker can reject that output.
-     */
+    /** Sends the outputs of a record. With {@code parts}, it flushes so that a broker can reject a too large output. */
     @SuppressWarnings("FutureReturnValueIgnored") // After many splits, a future throws a StackOverflowError.
     private void sendOutputs(
             BufferedRecord record,
             TransactionContents batch,
             Transaction<byte[], byte[]> transaction,
-            boolean mayBeTooLarge) {
-        if (mayBeTooLarge && batch.parts == null) {
-            batch.parts = RecordParts.afterTimeout(settings.properties());
-            if (!transaction.flush().isSuccess()) {
-                return;
-            }
-        }
+            @Nullable RecordParts parts) {
         for (ProducerRecord<byte[], byte[]> output : record.outputs) {
             String topic = output.topic();
             batch.topics.add(topic);
-            if (batch.parts != null
-                    && batch.parts.add(output)
-                    && !transaction.flush().isSuccess()) {
+            if (parts != null && parts.add(output) && !transaction.flush().isSuccess()) {
                 return;
             }
             transaction.send(output, (metadata, failure) -> {
@@ -247,6 +238,9 @@ final class CommitLoop {
                             + "). Give each processor of the group its own, or none",
                     reason.cause()));
         }
+        boolean firstTimeoutAfterSplit = isSlow(reason)
+                && RecordParts.hasSplitBatches(producer.metrics())
+                && lane.topicLimits.timedOutAfterSplit();
         boolean usable = false;
         if (handedOver && reason.inDoubt()) {
             // The next transaction must not commit before the outcome of this one is known.
@@ -263,7 +257,11 @@ final class CommitLoop {
             usable = transaction.abort().isSuccess();
             if (error != null && isSlow(reason)) {
                 usable = false;
-                allowMoreTime();
+                // More time does not help if a record is too large. But if the next transaction times out too, the
+                // splits may have been harmless.
+                if (!firstTimeoutAfterSplit) {
+                    allowMoreTime();
+                }
             }
         }
         lane.input().notCommitted(batch, reason);
@@ -326,11 +324,7 @@ final class CommitLoop {
         if (!refused.isEmpty() && rejectForbiddenOutputs(batch)) {
             return true;
         }
-        // If a record batch is too large, KafkaProducer splits it and tries again. This can last until the delivery
-        // timeout.
-        boolean slow = isSlow(reason);
-        batch.records.forEach(record -> record.timedOut |= slow);
-        if (refused.size() > 1 || slow) {
+        if (refused.size() > 1 || isSlow(reason)) {
             commits.useSmallTransactions();
         } else {
             refused.forEach(failures::refused);

@@ -33,6 +33,9 @@ final class TopicLimits {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
     private static final long RECENT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** After a timeout because of a too large output, more such outputs are likely for this time. */
+    private static final long LARGE_OUTPUTS_NANOS = TimeUnit.MINUTES.toNanos(5);
+
     /**
      * The rules of one topic.
      *
@@ -68,6 +71,7 @@ final class TopicLimits {
     private final Lane lane;
     private final Map<String, Limits> topics = new ConcurrentHashMap<>();
     private final Set<String> topicsWithRejections = ConcurrentHashMap.newKeySet();
+    private volatile long largeOutputsUntil = System.nanoTime();
 
     TopicLimits(Lane lane) {
         this.lane = lane;
@@ -80,6 +84,22 @@ final class TopicLimits {
             topics.computeIfPresent(topic, (name, limits) -> limits.equals(Limits.UNKNOWN) ? limits : null);
             topicsWithRejections.add(topic);
         }
+    }
+
+    /**
+     * A transaction has timed out, and its producer had split record batches.
+     *
+     * @return false if this has already happened recently
+     */
+    boolean timedOutAfterSplit() {
+        boolean first = !expectsTooLargeOutputs();
+        largeOutputsUntil = System.nanoTime() + LARGE_OUTPUTS_NANOS;
+        return first;
+    }
+
+    /** {@return whether {@link #timedOutAfterSplit} was called recently} */
+    boolean expectsTooLargeOutputs() {
+        return largeOutputsUntil - System.nanoTime() > 0;
     }
 
     /** {@return whether the outputs of this record need a check} */

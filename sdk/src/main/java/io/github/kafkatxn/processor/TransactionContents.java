@@ -1,6 +1,5 @@
 package io.github.kafkatxn.processor;
 
-import io.github.kafkatxn.internal.client.RecordParts;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -10,7 +9,6 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.jspecify.annotations.Nullable;
 
 /** The input records of one transaction, their outputs and the offsets to commit. */
 final class TransactionContents {
@@ -18,10 +16,6 @@ final class TransactionContents {
 
     /** The topics of the outputs. */
     final Set<String> topics = new HashSet<>();
-
-    /** Null until the transaction has a record whose outputs may be too large. */
-    @Nullable
-    RecordParts parts;
 
     /** The outputs that the producer could not deliver. Its I/O thread adds them. */
     final Queue<FailedOutput> failedOutputs = new ConcurrentLinkedQueue<>();

@@ -226,7 +226,7 @@ final class PooledProducer extends Thread {
         }
         // With transaction version 1, a late record could become part of the next transaction of this producer.
         boolean late = failure != null && (inDoubt || failure.cause() instanceof TimeoutException);
-        batch.mayHaveTooLargeRecord |= late && hasSplitRecordBatches(producer);
+        batch.mayHaveTooLargeRecord |= late && RecordParts.hasSplitBatches(producer.metrics());
         boolean aborted = !late && transaction.abort().isSuccess();
         if (inDoubt && failure != null) {
             batch.complete(PendingBatch.inDoubt(Operation.COMMIT, failure.cause()));
@@ -234,14 +234,6 @@ final class PooledProducer extends Thread {
             notCommitted(batch, failure);
         }
         return aborted;
-    }
-
-    /** KafkaProducer splits a record batch only after a broker has rejected it as too large. */
-    private static boolean hasSplitRecordBatches(TransactionalProducer<?, ?> producer) {
-        return producer.metrics().values().stream()
-                .anyMatch(metric -> metric.metricName().name().equals("batch-split-total")
-                        && metric.metricValue() instanceof Double splits
-                        && splits > 0);
     }
 
     /** {@return why the transaction was not committed, or null} Repeats an unanswered commit. */

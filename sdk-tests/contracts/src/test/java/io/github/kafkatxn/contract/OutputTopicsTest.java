@@ -21,6 +21,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -48,13 +49,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OutputTopicsTest {
     private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
     private static final Topic<String, String> OUT = Topic.of("out", Serdes::String, Serdes::String);
+    private static final String INCOMPRESSIBLE =
+            Stream.generate(() -> UUID.randomUUID().toString()).limit(1_000).collect(Collectors.joining());
 
     @Test
     void aTooLargeOutputBeforeATinyOneMakesADeadLetter(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("in:1", "dead:1");
         try (Admin admin = admin(kafka);
                 var processor = builder(kafka)
-                        .instance("one")
                         .deadLetterTopic("dead")
                         .producerProperty("transaction.timeout.ms", 4_000)
                         .on(IN, (input, outputs) -> {
@@ -71,17 +73,6 @@ class OutputTopicsTest {
 
             assertThat(kafka.records("out")).hasSize(2 * 1_501);
             assertThat(kafka.records("dead")).extracting(TopicRecord::value).containsExactly("large");
-            eventually("the configured transaction timeout")
-                    .pollInterval(Duration.ofMillis(10))
-                    .untilAsserted(() -> {
-                        kafka.produce("in", null, "next");
-                        assertThat(admin.describeTransactions(List.of("g/one/0/0", "g/one/0/1"))
-                                        .all()
-                                        .get()
-                                        .values())
-                                .extracting(TransactionDescription::transactionTimeoutMs)
-                                .containsOnly(4_000L);
-                    });
         }
     }
 
@@ -91,8 +82,6 @@ class OutputTopicsTest {
     void aTooLargeOutputBetweenTinyOnesMakesADeadLetter(String compression, int goodBytes, ReferenceCluster kafka)
             throws Exception {
         kafka.createTopics("in:1", "dead:1");
-        String incompressible =
-                Stream.generate(() -> UUID.randomUUID().toString()).limit(1_000).collect(Collectors.joining());
         try (Admin admin = admin(kafka);
                 var processor = builder(kafka)
                         .deadLetterTopic("dead")
@@ -101,7 +90,7 @@ class OutputTopicsTest {
                         .on(IN, (input, outputs) -> {
                             outputs.send(OUT, "k", null);
                             outputs.send(
-                                    OUT, "k", input.value().equals("large") ? incompressible : "x".repeat(goodBytes));
+                                    OUT, "k", input.value().equals("large") ? INCOMPRESSIBLE : "x".repeat(goodBytes));
                             outputs.send(OUT, "k", null);
                         })
                         .build()) {
@@ -117,6 +106,38 @@ class OutputTopicsTest {
         }
     }
 
+    /** The second large output is not part of the transaction that times out. */
+    @Test
+    void onlyTheFirstTooLargeOutputCausesATimeout(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("in:1", "dead:1");
+        ProcessorEvents events = new ProcessorEvents();
+        try (Admin admin = admin(kafka);
+                var processor = builder(kafka)
+                        .listener(events)
+                        .deadLetterTopic("dead")
+                        .producerProperty("compression.type", "lz4")
+                        .on(IN, (input, outputs) -> {
+                            outputs.send(OUT, "k", null);
+                            outputs.send(OUT, "k", input.value().equals("large") ? INCOMPRESSIBLE : "x");
+                        })
+                        .build()) {
+            createOutputTopic(admin, "max.message.bytes", "20000");
+            processor.start();
+            // The small transactions after the timeout end before the second large output.
+            for (String value : List.of("large", "a", "b", "c", "d", "e")) {
+                kafka.produce("in", null, value);
+                kafka.awaitLagZero("g");
+            }
+            int timeouts = events.repeats().size();
+
+            kafka.produce("in", null, "large");
+            kafka.awaitLagZero("g");
+
+            assertThat(kafka.records("dead")).extracting(TopicRecord::value).containsExactly("large", "large");
+            assertThat(events.repeats()).hasSize(timeouts);
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({"lz4, 9000, 0", "none, 100, 1"})
     void manyOutputsNeedFewRequestsAfterATimeout(String compression, int bytes, int growth, ReferenceCluster kafka) {
@@ -129,8 +150,8 @@ class OutputTopicsTest {
                 .producerProperty("compression.type", compression)
                 .producerProperty("transaction.timeout.ms", 4_000)
                 .on(IN, (input, outputs) -> {
-                    outputs.send(OUT, "k", null);
-                    for (int i = 0; i < 500; i++) {
+                    for (int i = 0; i < 100; i++) {
+                        outputs.send(OUT, "k", null);
                         outputs.send(OUT, "k", "x".repeat(bytes + i * growth));
                     }
                 })
@@ -141,9 +162,44 @@ class OutputTopicsTest {
             outage.remove();
             kafka.awaitLagZero("g");
 
-            assertThat(kafka.records("out")).hasSize(501);
-            assertThat(requests.hits()).isLessThan(250);
+            assertThat(kafka.records("out")).hasSize(200);
+            assertThat(requests.hits()).isLessThan(32);
         }
+    }
+
+    @Test
+    void theConfiguredTransactionTimeoutAppliesAgainAfterFastCommits(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1");
+        kafka.produce("in", null, "first");
+        FaultRule outage = kafka.faults().on(ApiKey.PRODUCE).everyTime().answerWith(Errors.NOT_ENOUGH_REPLICAS);
+        try (Admin admin = admin(kafka);
+                var processor = builder(kafka)
+                        .instance("one")
+                        .producerProperty("transaction.timeout.ms", 4_000)
+                        .on(IN, (input, outputs) -> outputs.send(OUT, "k", input.value()))
+                        .build()) {
+            processor.start();
+            outage.awaitHit();
+            eventually("a longer transaction timeout")
+                    .until(() -> !transactionTimeouts(admin).equals(Set.of(4_000L)));
+            outage.remove();
+
+            eventually("the configured transaction timeout")
+                    .pollInterval(Duration.ofMillis(10))
+                    .until(() -> {
+                        kafka.produce("in", null, "next");
+                        return transactionTimeouts(admin).equals(Set.of(4_000L));
+                    });
+        }
+    }
+
+    private static Set<Long> transactionTimeouts(Admin admin) {
+        return ClusterProbe.get(admin.describeTransactions(List.of("g/one/0/0", "g/one/0/1"))
+                        .all())
+                .values()
+                .stream()
+                .map(TransactionDescription::transactionTimeoutMs)
+                .collect(Collectors.toSet());
     }
 
     @Test

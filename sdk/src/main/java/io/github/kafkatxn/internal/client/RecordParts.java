@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Metric;
+import org.apache.kafka.common.MetricName;
 
 /**
  * Divides the records of one transaction into parts, which the producer must flush separately. KafkaProducer splits a
@@ -51,13 +53,26 @@ public final class RecordParts {
     }
 
     /**
-     * Makes more parts. It also covers topics with a very low limit, and compression, with which a record can be too
-     * large although a larger one is valid.
+     * Makes more parts, for use after a timeout of a producer that {@link #hasSplitBatches}. It also covers topics with
+     * a very low limit, and compression, with which a record can be too large although a larger one is valid.
      *
      * @param properties the properties of the producer
      */
     public static RecordParts afterTimeout(Map<String, Object> properties) {
         return new RecordParts(TINY_BYTES, 64, 128, RecordSize.compresses(properties));
+    }
+
+    /**
+     * {@return whether a producer has split a record batch} It does so only after a broker has rejected the batch as
+     * too large.
+     *
+     * @param metrics the metrics of the producer
+     */
+    public static boolean hasSplitBatches(Map<MetricName, ? extends Metric> metrics) {
+        return metrics.values().stream()
+                .anyMatch(metric -> metric.metricName().name().equals("batch-split-total")
+                        && metric.metricValue() instanceof Double splits
+                        && splits > 0);
     }
 
     /** {@return the parts of these records} */
