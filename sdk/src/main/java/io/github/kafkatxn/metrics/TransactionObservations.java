@@ -24,7 +24,8 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <ul>
  *   <li>The name is {@code kafka.txn}, the contextual name {@code kafka transaction}. The parent is the current
- *       observation of the thread that begins the transaction.
+ *       observation of the thread that begins the transaction. A pool uses its own threads, so its observations have no
+ *       parent.
  *   <li>Low-cardinality key values: {@code outcome}, {@code category} and {@code action}, with the same values as the
  *       tags of {@link TransactionMetrics}.
  *   <li>High-cardinality key values: {@code transactional.id} and {@code records}.

@@ -295,8 +295,8 @@ public final class ProcessorBuilder<P extends Processor> {
     /**
      * The processor stops if a record waits longer than this for the end of an outage, or if a lane cannot commit for
      * this time because of the Kafka cluster. A running processor with nothing to commit waits for the brokers without
-     * a limit. Default one year: the processor continues after any outage. In a consumer group, {@code resume()}
-     * restarts this time for each waiting record.
+     * a limit. The default is one year. In a consumer group, {@code resume()} restarts this time for each waiting
+     * record.
      *
      * @param time at least 1 ms
      * @return this

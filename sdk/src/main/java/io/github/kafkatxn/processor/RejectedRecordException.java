@@ -19,8 +19,9 @@ public class RejectedRecordException extends RuntimeException {
     /**
      * Rejects the record because of another exception.
      *
-     * <p>In a {@code JdbcTransform}, do not pass a timeout, a deadlock or a connection error of the database as the
-     * cause. The processor would treat the failure as an outage.
+     * <p>In a {@code JdbcTransform}, do not pass a database error that counts as an outage: for example a timeout, a
+     * deadlock, a version conflict, a connection error, or a missing schema, table or permission. The processor would
+     * repeat the record instead of writing a dead letter.
      *
      * @param message the reason; the dead letter contains it
      * @param cause the exception behind it

@@ -2,7 +2,8 @@ package io.github.kafkatxn.processor;
 
 /**
  * Which records of a consumer group wait for each other before their transform starts. With every order, the processor
- * sends the outputs in the order of the input.
+ * sends the outputs in the order of the input. If a broker rejects an output, the repeated call can run during or after
+ * the calls for later records.
  */
 public enum TransformOrder {
     /**
