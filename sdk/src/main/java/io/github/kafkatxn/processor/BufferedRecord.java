@@ -52,6 +52,9 @@ final class BufferedRecord {
     /** The record has joined a batch again after an outage. */
     boolean rejoined;
 
+    /** Its last transaction has timed out after a split of record batches. One of its outputs may be too large. */
+    boolean timedOutAfterSplit;
+
     /** Other records wait until this one is transformed; guarded by {@link TransformQueue}. */
     volatile boolean holdsOthers;
 

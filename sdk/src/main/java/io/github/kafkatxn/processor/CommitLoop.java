@@ -141,14 +141,20 @@ final class CommitLoop {
     private @Nullable TxnError send(TransactionContents batch, Transaction<byte[], byte[]> transaction)
             throws InterruptedException {
         boolean separately = commits.usesSmallTransactions();
-        RecordParts parts =
-                lane.topicLimits.expectsTooLargeOutputs() ? RecordParts.afterTimeout(settings.properties()) : null;
+        RecordParts parts = lane.topicLimits.expectsTooLargeOutputs() ? RecordParts.forFirstAttempt() : null;
+        boolean searching = false;
         List<BufferedRecord> records = commits.take(batch);
         while (!records.isEmpty()) {
             // The commit of the previous transaction can raise the size limit of this one. Sending that many records
             // one by one could exceed the transaction timeout.
             separately &= commits.usesSmallTransactions();
             for (BufferedRecord record : records) {
+                if (record.timedOutAfterSplit
+                        && !searching
+                        && transaction.flush().isSuccess()) {
+                    searching = true;
+                    parts = RecordParts.afterTimeout(settings.properties());
+                }
                 sendOutputs(record, batch, transaction, parts);
                 if (separately && !transaction.flush().isSuccess()) {
                     break;
@@ -157,8 +163,7 @@ final class CommitLoop {
             if (transaction.failure().isPresent()) {
                 break;
             }
-            batch.isOld =
-                    System.nanoTime() - begun > settings.transactionTimeout().toNanos() / 2;
+            batch.isOld = isOld();
             records = commits.take(batch);
         }
         long flushStart = System.nanoTime();
@@ -171,7 +176,10 @@ final class CommitLoop {
         return error;
     }
 
-    /** Sends the outputs of a record. With {@code parts}, it flushes so that a broker can reject a too large output. */
+    /**
+     * Sends the outputs of a record. With {@code parts}, it flushes while the transaction has time, so that a broker
+     * can reject a too large output.
+     */
     @SuppressWarnings("FutureReturnValueIgnored") // After many splits, a future throws a StackOverflowError.
     private void sendOutputs(
             BufferedRecord record,
@@ -181,7 +189,10 @@ final class CommitLoop {
         for (ProducerRecord<byte[], byte[]> output : record.outputs) {
             String topic = output.topic();
             batch.topics.add(topic);
-            if (parts != null && parts.add(output) && !transaction.flush().isSuccess()) {
+            if (parts != null
+                    && parts.add(output)
+                    && !isOld()
+                    && !transaction.flush().isSuccess()) {
                 return;
             }
             transaction.send(output, (metadata, failure) -> {
@@ -238,9 +249,11 @@ final class CommitLoop {
                             + "). Give each processor of the group its own, or none",
                     reason.cause()));
         }
-        boolean firstTimeoutAfterSplit = isSlow(reason)
-                && RecordParts.hasSplitBatches(producer.metrics())
-                && lane.topicLimits.timedOutAfterSplit();
+        boolean timedOutAfterSplit = isSlow(reason) && RecordParts.hasSplitBatches(producer.metrics());
+        if (isSlow(reason)) {
+            batch.records.forEach(record -> record.timedOutAfterSplit = timedOutAfterSplit);
+        }
+        boolean firstTimeoutAfterSplit = timedOutAfterSplit && lane.topicLimits.timedOutAfterSplit();
         boolean usable = false;
         if (handedOver && reason.inDoubt()) {
             // The next transaction must not commit before the outcome of this one is known.
@@ -358,8 +371,12 @@ final class CommitLoop {
     /** {@return whether the brokers may need more time than a transaction has} */
     private boolean isSlow(TxnError reason) {
         boolean undelivered = reason.operation() == Operation.SEND && reason.cause() instanceof TimeoutException;
-        return undelivered
-                || System.nanoTime() - begun > settings.transactionTimeout().toNanos() / 2;
+        return undelivered || isOld();
+    }
+
+    /** {@return whether half of the transaction timeout has passed} */
+    private boolean isOld() {
+        return System.nanoTime() - begun > settings.transactionTimeout().toNanos() / 2;
     }
 
     /** A TxnException means that this record was not sent, because an earlier record of the transaction had failed. */

@@ -117,8 +117,11 @@ class OutputTopicsTest {
                         .deadLetterTopic("dead")
                         .producerProperty("compression.type", "lz4")
                         .on(IN, (input, outputs) -> {
-                            outputs.send(OUT, "k", null);
-                            outputs.send(OUT, "k", input.value().equals("large") ? INCOMPRESSIBLE : "x");
+                            for (int i = input.value().equals("many") ? 40 : 1; i > 0; i--) {
+                                outputs.send(OUT, "k", null);
+                                outputs.send(
+                                        OUT, "k", input.value().equals("large") ? INCOMPRESSIBLE : "x".repeat(9_000));
+                            }
                         })
                         .build()) {
             createOutputTopic(admin, "max.message.bytes", "20000");
@@ -135,6 +138,11 @@ class OutputTopicsTest {
 
             assertThat(kafka.records("dead")).extracting(TopicRecord::value).containsExactly("large", "large");
             assertThat(events.repeats()).hasSize(timeouts);
+
+            FaultRule requests = kafka.faults().on(ApiKey.PRODUCE).everyTime().observe();
+            kafka.produce("in", null, "many");
+            kafka.awaitLagZero("g");
+            assertThat(requests.hits()).as("requests for later valid outputs").isLessThan(32);
         }
     }
 
