@@ -2,8 +2,10 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.client.RecordSize;
+import io.github.kafkatxn.internal.client.SqlFailures;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import io.github.kafkatxn.processor.StopReason.Kind;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -181,13 +183,17 @@ final class DatabaseBatch<K, V> {
         Optional<Throwable> rollback = Stream.of(thrown.getSuppressed())
                 .filter(OutageException.class::isInstance)
                 .findFirst();
-        boolean rejected =
-                suspects.size() == 1 && Causes.find(thrown, RejectedRecordException.class::isInstance) != null;
+        boolean rejected = suspects.size() == 1 && Causes.find(thrown, DatabaseBatch::rejectsRecord) != null;
         if (rollback.isEmpty() || (rejected && ++suspects.get(0).rejections >= REJECTIONS_WITHOUT_ROLLBACK)) {
             return thrown;
         }
         return new OutageException(
                 StopReason.withoutPeriod(rollback.get().getMessage()) + ". First failure: " + thrown, thrown);
+    }
+
+    private static boolean rejectsRecord(Throwable cause) {
+        return cause instanceof RejectedRecordException
+                || (cause instanceof SQLException sql && SqlFailures.isInvalidAndClosesConnection(sql));
     }
 
     private void failed(Exception thrown) {

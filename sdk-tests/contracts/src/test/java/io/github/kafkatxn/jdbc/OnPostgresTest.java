@@ -21,6 +21,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The contract on PostgreSQL and Apache Kafka, and restarts of both. */
 @SuppressWarnings("NullAway.Init")
@@ -73,6 +75,18 @@ class OnPostgresTest extends DatabaseContract {
         shop.start(shop::pay);
         shop.assertPaid("a", "b", "c");
         assertThat(shop.valuesUntil(shop.deadLetters, "a")).containsExactly("a");
+    }
+
+    @ParameterizedTest(name = "{index}") // A report in XML cannot contain the NUL character.
+    @ValueSource(strings = {"SELECT 'NaN'::numeric::int", "SELECT 'a\0b'"})
+    void anErrorThatMakesThePoolCloseTheConnectionBlamesOnlyItsRecord(String invalid) throws Exception {
+        shop.order("a", "odd", "b");
+        shop.start((connection, order, outputs) -> {
+            shop.pay(connection, order, outputs);
+            shop.execute(connection, order.value().equals("odd") ? invalid : "SELECT 1");
+        });
+        shop.assertPaid("a", "b");
+        assertThat(shop.valuesUntil(shop.deadLetters, "odd")).containsExactly("odd");
     }
 
     @Test

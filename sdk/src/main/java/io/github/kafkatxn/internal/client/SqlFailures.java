@@ -113,6 +113,16 @@ public final class SqlFailures {
         return hasState(e, CONFLICT_STATES) || hasMySqlCode(e, MYSQL_CONFLICT_CODES);
     }
 
+    /**
+     * {@return whether a statement or its values are invalid, with an SQL state after which HikariCP closes the
+     * connection}
+     *
+     * @param e the exception
+     */
+    public static boolean isInvalidAndClosesConnection(SQLException e) {
+        return hasState(e, List.of("0A000", "08P01")) && !isOutage(e);
+    }
+
     private static boolean needsMigration(SQLException e) {
         return hasState(e, MIGRATION_STATES)
                 || hasMySqlCode(e, MYSQL_MIGRATION_CODES)
