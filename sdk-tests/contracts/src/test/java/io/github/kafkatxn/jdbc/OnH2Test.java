@@ -384,6 +384,16 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
+    void theOutboxDoesNotAdviseAStepThatItsRelayTakes(ReferenceCluster kafka) {
+        kafka.faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().answerWith(Errors.TRANSACTION_ABORTABLE);
+        Outbox outbox = shop.outbox(shop.database);
+
+        Shop.await(() -> outbox.failure().isPresent());
+
+        assertThat(outbox.failure().toString()).contains("init failed").doesNotContain("Next:");
+    }
+
+    @Test
     void theOutboxSaysWhatToDoWithARowForAMissingPartition(ReferenceCluster kafka) throws Exception {
         try (Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
                         .property("max.block.ms", 1_000)

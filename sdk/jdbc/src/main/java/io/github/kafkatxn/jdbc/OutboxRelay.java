@@ -7,7 +7,9 @@ import io.github.kafkatxn.jdbc.internal.PositionGuard;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnResult;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
@@ -162,7 +164,7 @@ final class OutboxRelay {
                         ByteArraySerializer::new,
                         ByteArraySerializer::new)) {
             producer = created;
-            created.init().orElseThrow();
+            valueOf(created.init());
             tables.heartbeat();
             long end = positions.prepare();
             tables.heartbeat();
@@ -172,6 +174,15 @@ final class OutboxRelay {
             }
             sendUntilClosed(created, end);
         }
+    }
+
+    /** The relay retries by itself, so the exception contains only advice for a person. */
+    private static <T> T valueOf(TxnResult<T> result) {
+        TxnError error = result.error().orElse(null);
+        if (error != null && error.action() != Action.STOP) {
+            throw new KafkaException(error.description(), error.cause());
+        }
+        return result.orElseThrow();
     }
 
     /**
@@ -229,7 +240,7 @@ final class OutboxRelay {
             OutboxBatch batch,
             SortedMap<Long, ProducerRecord<byte[], byte[]>> records)
             throws InterruptedException, ExecutionException, SQLException {
-        Transaction<byte[], byte[]> transaction = active.beginTransaction().orElseThrow();
+        Transaction<byte[], byte[]> transaction = valueOf(active.beginTransaction());
         RecordParts parts = RecordParts.forFirstAttempt();
         for (ProducerRecord<byte[], byte[]> record : records.values()) {
             if (parts.add(record) && !transaction.flush().isSuccess()) {
