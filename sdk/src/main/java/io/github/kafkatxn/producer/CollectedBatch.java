@@ -34,7 +34,7 @@ final class CollectedBatch<K, V> implements TransactionPool.Batch<K, V> {
     public void send(ProducerRecord<K, V> record) {
         if (ended) {
             String message = "record for " + record.topic()
-                    + " not sent: the batch has ended. Use a batch only until your code returns from run()";
+                    + " not sent: the batch has ended. Use a batch only inside the code that you pass to run()";
             // The exception often ends another thread, and the application does not see it.
             LOG.warn(message);
             throw new IllegalStateException(message);

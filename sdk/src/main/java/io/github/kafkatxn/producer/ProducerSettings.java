@@ -257,7 +257,7 @@ public final class ProducerSettings {
         /**
          * Adds a listener for transaction events, unless it was added before.
          *
-         * @param listener called on the owner thread, or on the one that closes the producer
+         * @param listener see {@link TransactionListener} for the threads that call it
          * @return this
          */
         public Builder listener(TransactionListener listener) {

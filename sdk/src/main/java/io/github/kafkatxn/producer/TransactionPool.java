@@ -53,8 +53,8 @@ public final class TransactionPool<K, V> implements AutoCloseable {
          *
          * @param record the record. You may change its key, value and headers afterwards
          * @throws IllegalStateException if another thread calls this method, or the code has returned
-         * @throws org.apache.kafka.common.errors.SerializationException if a serializer rejects the record. If your
-         *     code catches an exception of this method, {@link #run} still throws it, and sends none of the records
+         * @throws RuntimeException if a serializer fails, usually its own exception. If your code catches an exception
+         *     of this method, {@link #run} still throws it, and sends none of the records
          */
         void send(ProducerRecord<K, V> record);
     }
@@ -111,7 +111,8 @@ public final class TransactionPool<K, V> implements AutoCloseable {
      * <p>The transaction timeout is 10 s, unless you set {@code transaction.timeout.ms}. If your
      * {@code delivery.timeout.ms}, {@code request.timeout.ms} or {@code linger.ms} needs more time, it is longer. If
      * the delivery timeout, or {@code request.timeout.ms} plus {@code linger.ms}, is above 40 s, set
-     * {@code transaction.timeout.ms} and {@code delivery.timeout.ms} yourself.
+     * {@code transaction.timeout.ms} and {@code delivery.timeout.ms} yourself. If {@code linger.ms} is above 15 s, also
+     * set {@code delivery.timeout.ms}.
      *
      * @param settings for all producers. The pool adds a suffix to the transactional id, so its ACL must have the
      *     pattern type {@code PREFIXED}. {@code partitioner.class} is not supported. Interceptors receive serialized
@@ -163,9 +164,9 @@ public final class TransactionPool<K, V> implements AutoCloseable {
      * Calls the given code, and commits the records that it has added to the batch. If a transaction fails and is
      * certainly not committed, the pool repeats it until the deadline.
      *
-     * <p>This method returns at the deadline, even if no broker responds. It cannot end your code: if that takes
-     * longer, this method returns when your code does, and the batch is not committed. An interrupt ends the wait; the
-     * interrupt flag is set again.
+     * <p>This method returns at the deadline, even if no broker responds. It cannot end your code or a serializer. If
+     * they take longer, this method returns when they do, and the batch is not committed. An interrupt ends the wait;
+     * the interrupt flag is set again.
      *
      * <p>If the code calls this method again, the inner batch is a transaction of its own. It stays committed even if
      * the outer batch fails.

@@ -34,7 +34,8 @@ public sealed interface BatchResult {
      *
      * @param error the reason; its action is always {@code STOP}. If you send the batch again, consumers may see it
      *     twice. When the brokers are available again, wait for the transaction timeout plus 10 s. Then look for its
-     *     records with {@code read_committed}, up to the end offsets that {@code Admin.listOffsets} returns
+     *     records with {@code read_committed}, up to the end offsets that {@code Admin.listOffsets} returns with its
+     *     default options
      */
     record InDoubt(TxnError error) implements BatchResult {}
 

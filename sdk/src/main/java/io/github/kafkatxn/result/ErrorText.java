@@ -92,7 +92,10 @@ final class ErrorText {
     private static void retry(StringBuilder text, Operation operation, Throwable cause) {
         text.append(isInterrupt(cause) ? "clear the interrupt flag of the thread and " : "");
         text.append("call ").append(operation).append(" again");
-        text.append(operation == Operation.COMMIT || operation == Operation.ABORT ? ", nothing else." : ".");
+        text.append(
+                operation == Operation.COMMIT || operation == Operation.ABORT
+                        ? ", and do not begin another transaction."
+                        : ".");
     }
 
     /** The client sets the interrupt flag again. The next call would fail at once, too. */

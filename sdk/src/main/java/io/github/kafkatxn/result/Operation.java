@@ -12,7 +12,7 @@ public enum Operation {
     SEND_OFFSETS("sendOffsetsToTransaction"),
     /** {@code sendShareAcknowledgementsToTransaction} (KIP-1289). */
     SEND_SHARE_ACKNOWLEDGEMENTS("sendShareAcknowledgementsToTransaction"),
-    /** {@code commit}, including the flush before it. */
+    /** {@code commit}. If the flush before it fails, the operation is {@link #SEND}. */
     COMMIT("commit"),
     /** {@code abort}. */
     ABORT("abort"),

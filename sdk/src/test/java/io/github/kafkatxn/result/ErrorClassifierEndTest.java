@@ -55,7 +55,7 @@ class ErrorClassifierEndTest {
         return Stream.of(
                 row(COMMIT, new TimeoutException("no answer"), COMPLETING, RETRIABLE, RETRY_CALL)
                         .inDoubt()
-                        .withMessage("call commit again, nothing else."),
+                        .withMessage("call commit again, and do not begin another transaction."),
                 row(COMMIT, new TimeoutException("no answer"), UNUSABLE, RETRIABLE, RECREATE)
                         .inDoubt(),
                 row(COMMIT, Errors.CONCURRENT_TRANSACTIONS, USABLE, RETRIABLE, RETRY_CALL)
@@ -134,7 +134,7 @@ class ErrorClassifierEndTest {
     static Stream<ClassifierRow> abort() {
         return Stream.of(
                 row(ABORT, new TimeoutException("no answer"), COMPLETING, RETRIABLE, RETRY_CALL)
-                        .withMessage("call abort again, nothing else."),
+                        .withMessage("call abort again, and do not begin another transaction."),
                 row(ABORT, new TimeoutException("no answer"), UNUSABLE, RETRIABLE, RECREATE),
                 row(ABORT, new InterruptException("woken"), COMPLETING, APPLICATION_RECOVERABLE, RETRY_CALL),
                 row(ABORT, Errors.NOT_COORDINATOR, USABLE, REFRESH_RETRIABLE, RECREATE),

@@ -68,8 +68,8 @@ public final class Outbox implements AutoCloseable {
      * @throws SQLException if the database does not store the record
      * @throws IllegalArgumentException if the topic has the name of this outbox
      * @throws IllegalStateException if the connection is in auto-commit mode
-     * @throws KafkaException if the record cannot be serialized, or is larger than {@code max.request.size} or
-     *     {@code buffer.memory}
+     * @throws KafkaException if the record is larger than {@code max.request.size} or {@code buffer.memory}
+     * @throws RuntimeException if a serializer fails, usually its own exception
      */
     public <K, V> void send(Connection connection, Topic<K, V> topic, @Nullable K key, @Nullable V value)
             throws SQLException {
