@@ -19,6 +19,7 @@ class SqlErrorsTest {
         "maximum statement execution time exceeded, HY000, 3024, false",
         "running with the --read-only option, HY000, 1290, false",
         "Query execution was interrupted (max_statement_time exceeded), 70100, 1969, false",
+        "could not open file, 58P01, 0, false",
         "type order_status does not exist, 42704, 0, false",
         "there is no unique or exclusion constraint matching the ON CONFLICT specification, 42P10, 0, false",
         "Sequence not found, 90036, 90036, false",

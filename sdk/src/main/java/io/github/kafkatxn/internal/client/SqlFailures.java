@@ -18,6 +18,9 @@ public final class SqlFailures {
             "08", // a connection error
             "28", // a rejected login
             "53", // too few resources
+            "58", // a failure of the storage or the operating system
+            "XX001", // PostgreSQL: corrupt data
+            "XX002", // PostgreSQL: a corrupt index
             "57P", // the server shuts down or starts
             "57014", // a statement timeout of PostgreSQL
             "70100", // a statement timeout of MySQL
@@ -89,7 +92,8 @@ public final class SqlFailures {
     }
 
     /**
-     * {@return whether the database cannot be reached, lacks a resource, is read-only, or has ended a slow statement}
+     * {@return whether the database cannot be reached, lacks a resource, has a storage failure, is read-only, or has
+     * ended a slow statement}
      *
      * @param e the exception
      */
