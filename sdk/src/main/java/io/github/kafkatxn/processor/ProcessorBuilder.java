@@ -239,7 +239,8 @@ public final class ProcessorBuilder<P extends Processor> {
 
     /**
      * How long one call of a transform may take, default 5 minutes. After that the processor interrupts it, and the
-     * attempt has failed. If it still runs 10 s later, the processor stops; a database transform has 5 minutes.
+     * attempt has failed. If it still runs 10 s after the interrupt (a database transform: 5 minutes after it), the
+     * processor stops.
      *
      * <p>The transaction timeout does not limit a transform. But if a rebalance revokes a partition, the processor
      * waits only 30 s for its transforms, or a third of {@code max.poll.interval.ms} if that is shorter. It then
@@ -293,10 +294,10 @@ public final class ProcessorBuilder<P extends Processor> {
     }
 
     /**
-     * The processor stops if a record waits longer than this for the end of an outage, or if a lane cannot commit for
-     * this time because of the Kafka cluster. A running processor with nothing to commit waits for the brokers without
-     * a limit. The default is one year. In a consumer group, {@code resume()} restarts this time for each waiting
-     * record.
+     * The processor stops if a record waits longer than this for the end of an outage, or if a lane cannot start or
+     * commit for this time because of the Kafka cluster. A running processor with nothing to commit waits for the
+     * brokers without a limit. The default is one year. In a consumer group, {@code resume()} restarts this time for
+     * each waiting record. So does a rebalance that revokes its partition.
      *
      * @param time at least 1 ms
      * @return this

@@ -39,7 +39,7 @@ public interface ProcessorListener {
     default void onStartDelayed(int lane, TxnError error) {}
 
     /**
-     * A lane has started to process records.
+     * A lane has connected and checked the cluster. It now joins the group.
      *
      * @param lane number of the lane, from 0
      * @param guarantee what this lane guarantees on this cluster
@@ -151,7 +151,7 @@ public interface ProcessorListener {
     default void onRepeat(int lane, TxnError error, int records) {}
 
     /**
-     * A lane has replaced a producer by a new one with the same transactional id.
+     * After a failure, a lane has replaced a producer by a new one with the same transactional id.
      *
      * @param lane number of the lane
      * @param transactionalId the id
