@@ -7,11 +7,12 @@ import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
 import io.github.kafkatxn.processor.OutputTopics.NoAnswerException;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.AuthenticationException;
@@ -36,6 +37,7 @@ final class FailedRecordTracker {
 
     private static final Duration FIRST_OUTAGE_RETRY = Duration.ofMillis(50);
     private static final Duration LONGEST_OUTAGE_RETRY = Duration.ofSeconds(2);
+    private static final Duration OUTAGE_WARNING_INTERVAL = Duration.ofMinutes(5);
 
     /** Above the default of maxAttempts, so that a record that becomes a dead letter causes only one warning. */
     private static final int ATTEMPTS_BEFORE_WARNING = 5;
@@ -52,10 +54,10 @@ final class FailedRecordTracker {
     private int stoppedByOutage;
 
     /**
-     * The systems and input topics that the log has named during the current outage. Two systems may be unavailable at
-     * once.
+     * When the log has last named each system and input topic during the current outage. Two systems may be unavailable
+     * at once.
      */
-    private final Set<List<Object>> loggedOutages = new HashSet<>();
+    private final Map<List<Object>, Long> loggedOutages = new HashMap<>();
 
     private long outageSince;
     private boolean closed;
@@ -305,14 +307,7 @@ final class FailedRecordTracker {
     }
 
     private synchronized void waitForEndOfOutage(BufferedRecord record, Throwable cause, Throwable thrown) {
-        // An application uses OutageException for all systems, so only the code that throws it tells them apart.
-        Object system = cause instanceof OutageException
-                ? Stream.of(cause.getStackTrace()).limit(3).toList()
-                : cause.getClass();
-        if (loggedOutages.add(List.of(system, record.queue.partition.topic()))) {
-            String until = cause instanceof MissingTopicException ? "for at most one minute" : "until it succeeds";
-            LOG.warn("{}: outage, {} cannot be processed now; trying again {}", lane, record, until, thrown);
-        }
+        logOutage(record, cause, thrown);
         if (record.outageAttempts++ == 0 && stoppedByOutage++ == 0) {
             outageSince = System.nanoTime();
             lane.notifyListeners(listener -> listener.onOutageStarted(lane.number, cause));
@@ -334,6 +329,25 @@ final class FailedRecordTracker {
         }
         Duration delay = growing(FIRST_OUTAGE_RETRY, 2, record.outageAttempts - 1, LONGEST_OUTAGE_RETRY);
         retryLater(record, delay, true);
+    }
+
+    /** Logs an outage when it begins or its cause changes, and repeats the warning with the current exception. */
+    private void logOutage(BufferedRecord record, Throwable cause, Throwable thrown) {
+        // An application uses OutageException for all systems, so only the code that throws it tells them apart.
+        Object system = cause instanceof OutageException
+                ? Stream.of(cause.getStackTrace()).limit(3).toList()
+                : cause.getClass();
+        String sqlState = Causes.find(thrown, SQLException.class::isInstance) instanceof SQLException sql
+                ? String.valueOf(sql.getSQLState())
+                : "";
+        List<Object> problem = List.of(system, sqlState, record.queue.partition.topic());
+        long now = System.nanoTime();
+        Long logged = loggedOutages.get(problem);
+        if (logged == null || now - logged > OUTAGE_WARNING_INTERVAL.toNanos()) {
+            loggedOutages.put(problem, now);
+            String until = cause instanceof MissingTopicException ? "for at most one minute" : "until it succeeds";
+            LOG.warn("{}: outage, {} cannot be processed now; trying again {}", lane, record, until, thrown);
+        }
     }
 
     private void retryLater(BufferedRecord record, Duration delay, boolean outage) {

@@ -12,6 +12,7 @@ import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -153,6 +154,23 @@ abstract class ProcessorLogContract extends ProcessorContract {
 
             eventually("both warnings")
                     .untilAsserted(() -> assertThat(log.lines("outage, ")).hasSize(2));
+        }
+    }
+
+    @Test
+    void aNewCauseOfADatabaseOutageIsLogged() {
+        Topics topics = topics(1);
+        feedAll(topics, 1);
+        AtomicInteger attempts = new AtomicInteger();
+        try (CapturedLog log = new CapturedLog()) {
+            start(withLongTimeouts(withDefaults(topics)).on(topics.input(), (record, outputs) -> {
+                throw attempts.incrementAndGet() == 1
+                        ? new SQLException("relation audit does not exist", "42P01")
+                        : new SQLException("permission denied for table audit", "42501");
+            }));
+            eventually("several attempts").until(() -> attempts.get() > 3);
+
+            assertThat(log.lines("permission denied")).hasSize(1);
         }
     }
 
