@@ -338,7 +338,8 @@ public final class ProcessorBuilder<P extends Processor> {
      * letter without another attempt. Such a record may have crashed every member that received it. Default 5. Set
      * {@code share.delivery.count.limit} of the group higher, because the broker drops a record at that limit.
      *
-     * @param deliveries at least 2
+     * @param deliveries from 2 to 32767. Below 4, records that were acquired together with a record that crashes the
+     *     process can become dead letters too
      * @return this
      */
     public ProcessorBuilder<P> maxDeliveries(int deliveries) {

@@ -175,7 +175,7 @@ final class Settings {
         String deadLetters = builder.deadLetterTopic;
         require(
                 deadLetters != null || !builder.shareGroup,
-                "a share group needs deadLetterTopic, because the broker drops a failed record at share.delivery.count.limit");
+                "a share group needs deadLetterTopic (Spring Boot: dead-letter-topic), because the broker drops a failed record at share.delivery.count.limit");
         if (deadLetters != null) {
             Topic.requireValidName("deadLetterTopic", deadLetters);
             require(

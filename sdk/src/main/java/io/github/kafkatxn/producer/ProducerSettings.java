@@ -193,7 +193,7 @@ public final class ProducerSettings {
          * For a {@link TransactionalProducer}, it must be unique among running producers and the same after a restart:
          * a new producer with the same id aborts the open transaction of a crashed instance.
          *
-         * @param id from 1 to 10000 characters
+         * @param id from 1 to 10000 characters, including the suffix that a pool adds
          * @return this
          */
         public Builder transactionalId(String id) {

@@ -195,7 +195,7 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
      * Performs the action {@code RECREATE}: closes this producer and initialises a new one with the same settings. This
      * ends the open transaction of this producer. After a commit in doubt, the committed offsets then show whether the
      * transaction was committed. After {@code RETRY_CALL}, call this method again. Takes at most the call timeout plus
-     * one second.
+     * two seconds.
      *
      * @return the new producer, which the caller closes. This producer is closed even if the call fails, except for a
      *     call from a send callback, which is rejected

@@ -60,8 +60,8 @@ final class OutboxTables {
                     + ", but this outbox has the name " + name + ". If you have renamed the outbox, stop all instances"
                     + " and run: DELETE FROM " + database.tablePrefix
                     + "relay WHERE batch_id IS NULL. If that deletes no"
-                    + " row, first start and stop the outbox as " + known
-                    + ". If you have not renamed it, use the name "
+                    + " row, start and stop the outbox as " + known
+                    + ", and run the statement again. If you have not renamed it, use the name "
                     + known + ", or give this outbox another table prefix");
         }
         return rows.get(0);
