@@ -99,15 +99,22 @@ final class InitDiagnosis {
                     true);
         }
         Collection<Node> nodes = get(brokers, deadline);
-        if (nodes == null || nodes.isEmpty()) {
+        String ofCoordinator = "coordinator of " + settings.transactionalId() + ": " + coordinator.description();
+        String reachable = coordinator.found()
+                ? " Check that this client can connect to the coordinator (advertised.listeners of the brokers)."
+                : "";
+        if (nodes != null && !nodes.isEmpty()) {
             return new InitDiagnosis(
-                    "No broker answers at bootstrap.servers=" + servers
-                            + " within a few seconds. If this repeats, check the addresses, the network and security.protocol.",
+                    "Brokers in the cluster: " + nodes.size() + "; " + ofCoordinator + "; "
+                            + describe(get(config, deadline), settings) + "." + reachable,
                     false);
         }
         return new InitDiagnosis(
-                "Brokers answering: " + nodes.size() + "; coordinator of " + settings.transactionalId() + ": "
-                        + coordinator.description() + "; " + describe(get(config, deadline), settings) + ".",
+                coordinator.found()
+                        ? "A broker at bootstrap.servers=" + servers + " has named the " + ofCoordinator + "."
+                                + reachable
+                        : "No broker answers at bootstrap.servers=" + servers
+                                + " within a few seconds. If this repeats, check the addresses, the network, security.protocol, and advertised.listeners of the brokers.",
                 false);
     }
 

@@ -40,7 +40,7 @@ class UnavailableCoordinatorTest extends ProducerContract {
                 .contains(
                         "transaction.state.log.replication.factor=",
                         "transaction.state.log.min.isr=",
-                        "Brokers answering: ",
+                        "Brokers in the cluster: ",
                         "COORDINATOR_NOT_AVAILABLE");
         assertThat(error(producer.init()).action()).as("a second init").isEqualTo(Action.RETRY_CALL);
     }
