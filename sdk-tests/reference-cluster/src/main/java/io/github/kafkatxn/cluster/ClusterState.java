@@ -218,6 +218,9 @@ public final class ClusterState {
      * @return the state; empty if no producer has initialised this transactional id
      */
     public Optional<Transaction> transaction(String transactionalId) {
+        if (isMissing(InternalTopics.TRANSACTIONS)) {
+            return Optional.empty();
+        }
         return leaders.inspect(
                 cluster.transactionPartition(transactionalId),
                 node -> node.transactions().find(transactionalId).map(ClusterState::transaction));
@@ -293,7 +296,7 @@ public final class ClusterState {
      * @return the offsets by partition
      */
     public Map<TopicPartition, Offset> offsets(String group) {
-        return inGroup(group, shard -> offsets(shard.committed(group)));
+        return isMissing(InternalTopics.OFFSETS) ? Map.of() : inGroup(group, shard -> offsets(shard.committed(group)));
     }
 
     /**
@@ -303,11 +306,19 @@ public final class ClusterState {
      * @return the offsets by producer id and partition
      */
     public Map<Long, Map<TopicPartition, Offset>> pendingOffsets(String group) {
+        if (isMissing(InternalTopics.OFFSETS)) {
+            return Map.of();
+        }
         return inGroup(group, shard -> {
             Map<Long, Map<TopicPartition, Offset>> pending = new HashMap<>();
             shard.pending(group).forEach((producer, offsets) -> pending.put(producer, offsets(offsets)));
             return pending;
         });
+    }
+
+    /** The nodes create an internal topic when a client first needs it. */
+    private boolean isMissing(String topic) {
+        return cluster.image().topic(topic).isEmpty();
     }
 
     <T> T inLog(TopicPartition partition, Function<LedPartition, T> read) {

@@ -35,6 +35,14 @@ class ClusterStateTest {
     private static final TopicPartition OUT = new TopicPartition("out", 0);
     private static final TopicPartition IN = new TopicPartition("in", 1);
 
+    @Test
+    @WithKafka
+    void aNewClusterHasNoTransactionsAndNoOffsets(ReferenceCluster kafka) {
+        assertThat(kafka.state().transaction("t")).isEmpty();
+        assertThat(kafka.state().offsets("g")).isEmpty();
+        assertThat(kafka.state().pendingOffsets("g")).isEmpty();
+    }
+
     @SuppressWarnings("removal") // A group without a consumer.
     @Test
     @WithKafka(nodes = 3)
@@ -85,7 +93,7 @@ class ClusterStateTest {
                 .isThrownBy(() -> kafka.state().endOffset(OUT))
                 .withMessageContaining("out-0");
         assertThatIllegalStateException()
-                .isThrownBy(() -> kafka.state().transaction("t"))
+                .isThrownBy(() -> kafka.transactionPartition("t"))
                 .withMessageContaining("__transaction_state");
     }
 
