@@ -96,7 +96,8 @@ final class TransactionMeters {
                 "records",
                 "Input records that are not committed yet",
                 () -> lag.values().stream().mapToLong(count -> count).sum());
-        outages = meters.counter("kafka.txn.outages", "outages", "Outages of other systems that have started");
+        outages = meters.counter(
+                "kafka.txn.outages", "outages", "Outages of other systems that have started, counted by each lane");
         meters.gauge("kafka.txn.outages.running", "lanes", "Lanes that wait for another system", runningOutages::get);
         outageDurations = meters.timer("kafka.txn.outages.duration", "Duration of outages that have ended");
         repeats = counters(

@@ -315,11 +315,11 @@ final class TransformWorker {
         if (seen != State.RUNNING && record.queue.route.databaseTransform() != null) {
             // Most drivers ignore an interrupt, for example while a statement waits for a lock.
             if (running.compareTo(limit.plus(LONGEST_DATABASE_WAIT)) > 0) {
-                lane.stop(
-                        StopReason.of(
-                                Kind.GAVE_UP,
-                                "The database transaction for " + record + " has not ended after " + running.toSeconds()
-                                        + " s. Check the database for locks. Set a statement timeout, and a socket timeout in its driver"));
+                lane.stop(StopReason.of(
+                        Kind.GAVE_UP,
+                        "The database transaction for " + record + " has not ended after " + running.toSeconds()
+                                + " s. Check the database for locks. Set a lock timeout, and a socket timeout in its"
+                                + " driver. Keep both below transformTimeout"));
             }
         } else if (seen == State.RUNNING && running.compareTo(limit) > 0) {
             // This can be long after the limit, because a listener or the consumer can block the lane.

@@ -189,7 +189,7 @@ public final class Transaction<K, V> {
      * timeout}. Every other error fails as in the other overloads.
      *
      * <p>With transaction version 1, {@code KafkaProducer} sends the offsets and cannot repeat a rejected request:
-     * there the call asks for the group metadata once, and a rejection fails the transaction.
+     * there a rejection fails the transaction immediately.
      *
      * @param offsets per input partition the offset of the next record to process, with leader epoch
      * @param group returns the present {@code consumer.groupMetadata()}. Returns empty if the member has lost one of
@@ -250,8 +250,9 @@ public final class Transaction<K, V> {
 
     /**
      * Flushes, and commits if nothing has failed in this transaction. Waits for the delivery of the records and the
-     * response of the coordinator, at most the {@linkplain ProducerSettings#callTimeout() call timeout}. An interrupt
-     * does not end this call. The interrupt flag is set again on return.
+     * response of the coordinator, at most the {@linkplain ProducerSettings#callTimeout() call timeout}. If this call
+     * must abort the transaction, it can take 3 s longer. An interrupt does not end this call. The interrupt flag is
+     * set again on return.
      *
      * @return success if the coordinator has committed the transaction. A failure with {@code RETRY_CALL} and
      *     {@code inDoubt} means that the response did not arrive in time, so the transaction may be committed. To find

@@ -69,9 +69,9 @@ final class ConfigurationAdvice {
         if (cause instanceof InvalidTxnTimeoutException || isBareTxnTimeout(operation, cause)) {
             return "transaction.timeout.ms (at most the broker's transaction.max.timeout.ms)";
         } else if (cause instanceof RecordTooLargeException) {
-            return "the limits (max.request.size and buffer.memory here, max.message.bytes of the topic)";
+            return "the limits (max.request.size and buffer.memory of the producer, max.message.bytes of the topic)";
         } else if (cause instanceof RecordBatchTooLargeException) {
-            return "batch.size here or segment.bytes of the topic";
+            return "batch.size of the producer or segment.bytes of the topic";
         } else if (cause instanceof InvalidRecordException) {
             return "the key of the record (cleanup.policy=compact requires one)";
         } else if (cause instanceof InvalidTimestampException) {

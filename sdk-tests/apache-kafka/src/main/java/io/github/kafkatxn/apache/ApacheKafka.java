@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p><b>Files.</b> Data and logs are in {@code target/apache-kafka/} below the working directory, or in the temporary
  * folder if there is no {@code target}. {@code close()} and the exit of this JVM delete them; a killed JVM leaves them.
- * They are kept after {@link #keepLogs()}, with the system property {@code kafkatxn.keepLogs}, and when the cluster
- * fails to start.
+ * They are kept after {@link #keepLogs()}, with the system property {@code kafkatxn.keepLogs}, when the cluster fails
+ * to start, and after any JUnit test in this JVM has failed.
  *
  * <p><b>Threads.</b> All methods are thread-safe. Every wait has a timeout. An interrupt ends the wait with
  * {@link InterruptException} and leaves the interrupt flag set.

@@ -127,7 +127,8 @@ public final class ReferenceCluster implements AutoCloseable {
     }
 
     /**
-     * Stops a node at once, like a crash. Other replicas become leaders of its partitions.
+     * Stops a node at once, like a crash. Other replicas become leaders of its partitions. By default, a topic has only
+     * one replica, so its partitions on this node then have no leader.
      *
      * @param id the id of the node
      */

@@ -7,7 +7,8 @@ import io.github.kafkatxn.processor.ProcessorBuilder;
 public interface ProcessorCustomizer {
 
     /**
-     * Changes the settings of one processor. The thread that starts the processor calls this method, at each start.
+     * Changes the settings of one processor. The starter calls this method at each start, and for a preflight check
+     * before the first start.
      *
      * @param name the name of the {@link ProcessorDefinition} bean
      * @param processor has the settings of the definition and of the properties; do not call {@code build()}

@@ -46,13 +46,14 @@ public interface FaultPlan {
     /** {@return the rules that apply now: first those for requests, then those for transactions and isolated nodes} */
     List<FaultRule> rules();
 
-    /** Removes all rules. */
+    /** Removes all rules. {@link #verifyUsed()} then reports neither these rules nor their exceptions. */
     void clear();
 
     /**
      * Fails if a fault never happened or its description is incomplete, because the test then does not test that fault.
-     * Ignores rules that only {@linkplain Fault#observe() observe}. Also fails if code that the test gave to a rule has
-     * thrown an exception. Reports both as an {@link AssertionError}.
+     * One hit is enough, also with {@code times(n)}. Ignores removed rules, and rules that only
+     * {@linkplain Fault#observe() observe}. Also fails if code that the test gave to a rule has thrown an exception.
+     * Reports both as an {@link AssertionError}.
      */
     void verifyUsed();
 }

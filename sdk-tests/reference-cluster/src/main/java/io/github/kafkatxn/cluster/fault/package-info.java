@@ -6,7 +6,7 @@
  * FaultRule lost = cluster.faults().on(ApiKey.END_TXN).transactionalId("orders-0").dropAfterHandling();
  * // ... the coordinator commits, but the producer receives no response and repeats the request
  * lost.awaitHit();
- * assertThat(cluster.requests().on(ApiKey.END_TXN).count()).isGreaterThan(1);
+ * cluster.requests().on(ApiKey.END_TXN).await(2);
  * }</pre>
  */
 @NullMarked

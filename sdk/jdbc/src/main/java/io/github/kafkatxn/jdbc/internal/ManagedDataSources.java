@@ -45,7 +45,8 @@ public final class ManagedDataSources {
                     + dataSource.getClass().getName() + "), so repositories could apply a record twice. Pass the bean"
                     + " Database to JdbcTransform.of instead of a wrapper. For a second database, or if you have"
                     + " declared a transaction manager for another system such as JMS, declare a"
-                    + " JdbcTransactionManager or JpaTransactionManager bean for this DataSource. If you have a HibernateTransactionManager,"
+                    + " JdbcTransactionManager or JpaTransactionManager bean for this DataSource. Spring Boot then creates no"
+                    + " manager for the primary DataSource, so declare that one as a @Primary bean named transactionManager. If you have a HibernateTransactionManager,"
                     + " replace it with a JpaTransactionManager. If this is a test without Spring,"
                     + " annotate the earlier Spring tests with @DirtiesContext");
         }
