@@ -141,13 +141,16 @@ final class FailureBackoff {
             lane.commits.close();
         }
         if (!lane.stop.isRequested()) {
+            // In a consumer group, the committed offsets have already shown that it was not committed.
+            String outcome = lane.settings.shareGroup && error.inDoubt()
+                    ? "may be committed; the group can deliver its records again"
+                    : "was not committed; sending its outputs again in " + pause.toMillis() + " ms";
             LOG.warn(
-                    "{}: a transaction with {} input records{} was not committed;"
-                            + " sending its outputs again in {} ms. Reason: {}",
+                    "{}: a transaction with {} input records{} {}. Reason: {}",
                     lane,
                     batch.records.size(),
                     batch.topics.isEmpty() ? "" : " and outputs for " + batch.topics,
-                    pause.toMillis(),
+                    outcome,
                     error.description());
         }
         lane.notifyListeners(listener -> listener.onRepeat(lane.number, error, batch.records.size()));

@@ -553,7 +553,7 @@ final class ShareInput implements Input {
     public Optional<Boolean> wasCommitted(TransactionContents batch) throws InterruptedException {
         takeBack(batch, record -> true);
         if (lane.guarantee() == Guarantee.AT_LEAST_ONCE) {
-            possibleDuplicates(batch.records, error(new TimeoutException("the coordinator did not answer the commit")));
+            possibleDuplicates(batch.records, error(new TimeoutException("the outcome of the commit is unknown")));
         }
         return Optional.of(false);
     }

@@ -72,11 +72,16 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
     void aCommitInDoubtIsAPossibleDuplicate(boolean committed) {
         Topics topics = shareTopicsWithShortLocks();
         feed(topics, 0, 20);
-        ProcessorEvents events = startWithACommitInDoubt(topics, committed, topics.copy());
-        awaitOutputs(topics);
+        try (CapturedLog log = new CapturedLog()) {
+            ProcessorEvents events = startWithACommitInDoubt(topics, committed, topics.copy());
+            awaitOutputs(topics);
 
-        eventually("a report of possible duplicates")
-                .until(() -> !events.possibleDuplicates().isEmpty());
+            eventually("a report of possible duplicates")
+                    .until(() -> !events.possibleDuplicates().isEmpty());
+            eventually("the warning")
+                    .until(() -> !log.lines("the group can deliver its records again")
+                            .isEmpty());
+        }
         assertEachAtLeastOnce(topics);
     }
 
