@@ -331,7 +331,7 @@ final class FailedRecordTracker {
         retryLater(record, delay, true);
     }
 
-    /** Logs an outage when it begins or its cause changes, and repeats the warning with the current exception. */
+    /** Logs an outage when it begins or its SQL state changes, and repeats the warning with the current exception. */
     private void logOutage(BufferedRecord record, Throwable cause, Throwable thrown) {
         // An application uses OutageException for all systems, so only the code that throws it tells them apart.
         Object system = cause instanceof OutageException

@@ -224,8 +224,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     }
 
     /**
-     * Waits until the processor has stopped. If a transform does not end, the wait ends after the
-     * {@linkplain ProcessorBuilder#shutdownTimeout shutdown timeout}.
+     * Waits until the processor has stopped. After a stop has begun, this method waits at most for the
+     * {@linkplain ProcessorBuilder#shutdownTimeout shutdown timeout}, even if a transform still runs.
      *
      * @param timeout how long to wait at most
      * @return the {@link #stopReason()}; empty if the processor still runs
@@ -270,8 +270,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
             awaitStop(stop.remaining());
             if (!lanes.stream().allMatch(Lane::hasEnded)) {
                 LOG.error(
-                        "{}: some threads still run after the shutdown timeout, probably because a listener blocks,"
-                                + " or because a transform ignores its interrupt. The outputs of running transforms are"
+                        "{}: some threads still run after the shutdown timeout, probably because a broker does not"
+                                + " answer, a listener blocks, or a transform ignores its interrupt. The outputs of running transforms are"
                                 + " not committed. A thread dump shows where the threads wait",
                         settings.name);
             }

@@ -142,7 +142,8 @@ public interface ProcessorListener {
 
     /**
      * A transaction was not committed. The lane sends its outputs again in another transaction. The lane does not call
-     * this method if a broker has rejected an output, or if only the previous transaction has failed.
+     * this method if a broker has rejected an output. It also does not call it for a transaction that it aborts only
+     * because the transaction before it has failed.
      *
      * @param lane number of the lane
      * @param error the reason

@@ -101,7 +101,7 @@ final class InitDiagnosis {
         Collection<Node> nodes = get(brokers, deadline);
         String ofCoordinator = "coordinator of " + settings.transactionalId() + ": " + coordinator.description();
         String reachable = coordinator.found()
-                ? " Check that this client can connect to the coordinator (advertised.listeners of the brokers)."
+                ? " If the coordinator does not answer, check its address (advertised.listeners of the brokers)."
                 : "";
         if (nodes != null && !nodes.isEmpty()) {
             return new InitDiagnosis(

@@ -7,8 +7,8 @@ import io.github.kafkatxn.processor.ProcessorBuilder;
 public interface ProcessorCustomizer {
 
     /**
-     * Changes the settings of one processor. The starter calls this method at each start, and for a preflight check
-     * before the first start.
+     * Changes the settings of one processor. The starter calls this method at each start. It also calls it if you call
+     * {@link ManagedProcessor#preflight()} before the first start.
      *
      * @param name the name of the {@link ProcessorDefinition} bean
      * @param processor has the settings of the definition and of the properties; do not call {@code build()}

@@ -22,8 +22,9 @@ import io.github.kafkatxn.processor.ProcessorBuilder;
 public interface ProcessorDefinition {
 
     /**
-     * Adds the transforms and any other settings. The starter calls this method at each start, and for a preflight
-     * check before the first start. The properties {@code kafka-txn.processors.<bean>.*} then override the settings.
+     * Adds the transforms and any other settings. The starter calls this method at each start. It also calls it if you
+     * call {@link ManagedProcessor#preflight()} before the first start. The properties
+     * {@code kafka-txn.processors.<bean>.*} then override the settings.
      *
      * @param processor a new builder with the connection of {@code spring.kafka.*}; do not call {@code build()}
      */

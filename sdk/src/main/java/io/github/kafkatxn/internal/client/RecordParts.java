@@ -15,9 +15,9 @@ import org.apache.kafka.common.MetricName;
  * record batch that is too large for its topic, but cannot separate a tiny record from a large one. It would repeat the
  * split until the delivery timeout. So no part contains a tiny record and one that may be too large for the same topic.
  *
- * <p>Each part waits for the brokers. With too many parts, a transaction of valid records would time out. So a record
- * is valid if an earlier part had one that was at least as large. After {@code exactParts} parts, it is also valid if
- * it is only a little larger. Not thread-safe.
+ * <p>Each part waits for the brokers. With too many parts, a transaction of valid records would time out. So this class
+ * assumes that a record fits if an earlier part had one at least as large for the same topic. After {@code exactParts}
+ * parts, it also assumes this if the record is only a little larger. Not thread-safe.
  */
 public final class RecordParts {
     /** KafkaProducer can add a record below this size to the record batch of a large record, even after a split. */

@@ -43,10 +43,11 @@ public final class ManagedDataSources {
         if (!FRAMEWORKS.isEmpty() && find(dataSource).isEmpty()) {
             throw new ConfigException("No transaction manager of Spring manages the DataSource of the JdbcTransform ("
                     + dataSource.getClass().getName() + "), so repositories could apply a record twice. Pass the bean"
-                    + " Database to JdbcTransform.of instead of a wrapper. For a second database, or if you have"
-                    + " declared a transaction manager for another system such as JMS, declare a"
-                    + " JdbcTransactionManager or JpaTransactionManager bean for this DataSource. Spring Boot then creates no"
-                    + " manager for the primary DataSource, so declare that one as a @Primary bean named transactionManager. If you have a HibernateTransactionManager,"
+                    + " Database to JdbcTransform.of instead of a wrapper. For a second database, declare a"
+                    + " JdbcTransactionManager or JpaTransactionManager bean for its DataSource. If you declare any"
+                    + " transaction manager, even one for JMS, Spring Boot creates none for the primary DataSource. Then"
+                    + " also declare a manager for the primary DataSource, as a @Primary bean named transactionManager."
+                    + " If you have a HibernateTransactionManager,"
                     + " replace it with a JpaTransactionManager. If this is a test without Spring,"
                     + " annotate the earlier Spring tests with @DirtiesContext");
         }
