@@ -141,7 +141,7 @@ final class FailureBackoff {
             lane.commits.close();
         }
         if (!lane.stop.isRequested()) {
-            // In a consumer group, the committed offsets have already shown that it was not committed.
+            // In a consumer group, the offsets have shown an abort, or other members have taken over the partitions.
             String outcome = lane.settings.shareGroup && error.inDoubt()
                     ? "may be committed; the group can deliver its records again"
                     : "was not committed; sending its outputs again in " + pause.toMillis() + " ms";

@@ -45,8 +45,9 @@ public final class ManagedDataSources {
                     + dataSource.getClass().getName() + "), so repositories could apply a record twice. Pass the bean"
                     + " Database to JdbcTransform.of instead of a wrapper. For a second database, declare a"
                     + " JdbcTransactionManager or JpaTransactionManager bean for its DataSource. If you declare any"
-                    + " transaction manager, even one for JMS, Spring Boot creates none for the primary DataSource. Then"
-                    + " also declare a manager for the primary DataSource, as a @Primary bean named transactionManager."
+                    + " transaction manager, even one for JMS, Spring Boot creates none for the primary DataSource. If that"
+                    + " DataSource then has no manager, declare one as a @Primary bean named transactionManager: a"
+                    + " JpaTransactionManager if you use JPA, otherwise a JdbcTransactionManager."
                     + " If you have a HibernateTransactionManager,"
                     + " replace it with a JpaTransactionManager. If this is a test without Spring,"
                     + " annotate the earlier Spring tests with @DirtiesContext");
