@@ -7,6 +7,7 @@ import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +54,7 @@ final class FailureBackoff {
     }
 
     private Duration nextBackoff(TxnError error) {
-        String problem = configurationProblem(error.cause());
+        String problem = configurationProblem(error);
         if (problem != null) {
             lane.stop(StopReason.of(Kind.CONFIGURATION, problem, error.cause()));
             return Duration.ZERO;
@@ -73,7 +74,8 @@ final class FailureBackoff {
     }
 
     /** {@return what a person must change, if an error only looks temporary; otherwise null} */
-    private @Nullable String configurationProblem(Throwable cause) {
+    private @Nullable String configurationProblem(TxnError error) {
+        Throwable cause = error.cause();
         if (cause instanceof GroupIdNotFoundException
                 && String.valueOf(cause.getMessage()).matches(".* is not a (share|consumer) group.*")
                 && isRepeatedWrongType()) {
@@ -81,10 +83,22 @@ final class FailureBackoff {
                     + " id. A group with another id does not continue at the offsets of this group";
         }
         Throwable linkage = Causes.find(cause, LinkageError.class::isInstance);
-        return linkage == null
-                ? null
-                : "A Kafka client cannot load a class or a native library: " + StopReason.withoutPeriod(linkage)
-                        + ". Check the class path. Compression also needs a writable java.io.tmpdir";
+        if (linkage != null) {
+            return "A Kafka client cannot load a class or a native library: " + StopReason.withoutPeriod(linkage)
+                    + ". Check the class path. Compression also needs a writable java.io.tmpdir";
+        }
+        return error.action() == Action.STOP && isFromPluginCreation(cause)
+                ? Causes.withRoot(
+                        "A Kafka client cannot create a plugin. Check interceptor.classes, metric.reporters and the"
+                                + " class path. Failure: " + cause,
+                        cause)
+                : null;
+    }
+
+    /** The client reports a wrong plugin with a plain KafkaException, as it does for temporary errors of a broker. */
+    private static boolean isFromPluginCreation(Throwable cause) {
+        return Stream.of(cause.getStackTrace())
+                .anyMatch(frame -> frame.getMethodName().equals("getConfiguredInstance"));
     }
 
     /** A broker also returns this error once if it has converted the group back to the classic protocol. */

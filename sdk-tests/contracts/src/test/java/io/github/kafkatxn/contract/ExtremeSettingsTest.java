@@ -3,6 +3,7 @@ package io.github.kafkatxn.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.ProcessorListener;
+import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import java.time.Duration;
 import java.util.Map;
@@ -17,8 +18,10 @@ import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Valid settings and topics that are far from the usual ones. */
+/** Settings and topics that are far from the usual ones. */
 class ExtremeSettingsTest extends ProcessorContract {
     @AutoClose
     private final ReferenceClusterTarget target = ReferenceClusterTarget.start(2);
@@ -26,6 +29,20 @@ class ExtremeSettingsTest extends ProcessorContract {
     @Override
     protected KafkaTarget target() {
         return target;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"no.such.Interceptor", "org.apache.kafka.clients.producer.ProducerInterceptor"})
+    void aProducerInterceptorThatCannotBeCreatedStopsTheProcessor(String name) {
+        Topics topics = topics(1);
+
+        StopReason reason = awaitStop(start(withDefaults(topics)
+                .producerProperty("interceptor.classes", name)
+                .giveUpAfter(Duration.ofSeconds(20))
+                .on(topics.input(), topics.copy())));
+
+        assertThat(reason.kind()).isEqualTo(StopReason.Kind.CONFIGURATION);
+        assertThat(reason.message()).contains("interceptor.classes", name);
     }
 
     /** The lane first commits the position at which it starts. */
