@@ -28,6 +28,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
@@ -41,6 +44,8 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.metrics.JmxReporter;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.serialization.Serializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.BeforeEach;
@@ -281,6 +286,51 @@ class OnH2Test extends DatabaseContract {
             relay.close();
 
             assertThat(log.lines("still has rows")).hasSize(1);
+        }
+    }
+
+    /** The producer waits longer for a missing topic or partition than close() does. */
+    @Test
+    void anOutboxThatClosesBeforeItsSendFailsNamesTheRowAndTheTopic() throws Exception {
+        Outbox outbox = shop.outbox(shop.database);
+        try (Connection connection = shop.pool.getConnection()) {
+            connection.setAutoCommit(false);
+            outbox.send(connection, shop.payments, new ProducerRecord<>(shop.payments.name(), 99, "key", "value"));
+            connection.commit();
+        }
+
+        outbox.close();
+
+        assertThat(outbox.failure().orElseThrow())
+                .hasMessageContainingAll("the row with id", shop.payments.name(), "exist");
+    }
+
+    @Test
+    void closingAnOutboxDoesNotWaitForASerializer() throws Exception {
+        CompletableFuture<Void> serializing = new CompletableFuture<>();
+        CompletableFuture<byte[]> serialized = new CompletableFuture<>();
+        Serializer<String> slow = (topic, value) -> {
+            serializing.complete(null);
+            return serialized.join();
+        };
+        Topic<String, String> topic =
+                Topic.of(shop.payments.name(), Serdes::String, () -> Serdes.serdeFrom(slow, new StringDeserializer()));
+        Outbox outbox = shop.outbox(shop.database);
+        try (Connection connection = shop.pool.getConnection()) {
+            connection.setAutoCommit(false);
+            FutureTask<Void> send = new FutureTask<>(() -> {
+                outbox.send(connection, topic, "key", "value");
+                return null;
+            });
+            new Thread(send).start();
+            try {
+                serializing.get(30, TimeUnit.SECONDS);
+
+                assertThat(CompletableFuture.runAsync(outbox::close)).succeedsWithin(Duration.ofSeconds(30));
+            } finally {
+                serialized.complete(new byte[0]);
+                send.get();
+            }
         }
     }
 

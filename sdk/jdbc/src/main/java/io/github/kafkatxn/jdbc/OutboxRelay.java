@@ -61,6 +61,13 @@ final class OutboxRelay {
     private final Thread thread;
     private volatile @Nullable TransactionalProducer<byte[], byte[]> producer;
     private volatile @Nullable Throwable failure;
+
+    /** The rows whose Kafka transaction is open. */
+    private volatile @Nullable SortedMap<Long, ProducerRecord<byte[], byte[]>> sending;
+
+    /** Set if close() has stopped waiting. Later failures only say that the producer is closed. */
+    private volatile @Nullable Throwable unfinished;
+
     private volatile long closedAt;
     private int failures;
 
@@ -199,7 +206,12 @@ final class OutboxRelay {
             records = tables.oldest(limit);
             if (!records.isEmpty()) {
                 OutboxBatch batch = tables.beginBatch(records.keySet(), offset);
-                offset = commit(active, batch, records);
+                sending = records;
+                try {
+                    offset = commit(active, batch, records);
+                } finally {
+                    sending = null;
+                }
                 tables.endBatch(batch, true);
                 if (offset < lowestNext) {
                     LOG.warn(
@@ -256,13 +268,8 @@ final class OutboxRelay {
                 // If a takeover has fenced this producer, the heartbeat fails and reports the takeover.
                 tables.heartbeat();
             }
-            String rows = records.size() > 1 ? records.size() + " rows" : "the row with id " + batch.rows();
             throw new KafkaException(
-                    "Could not send " + rows + " of " + tables.table() + " to the topics "
-                            + records.values().stream()
-                                    .map(ProducerRecord::topic)
-                                    .distinct()
-                                    .toList() + ": " + error.description()
+                    "Could not send " + describe(records) + ": " + error.description()
                             + (records.size() == 1
                                     ? adviceForRow(
                                             error,
@@ -271,6 +278,15 @@ final class OutboxRelay {
                     error.cause());
         }
         return position.get().offset();
+    }
+
+    private String describe(SortedMap<Long, ProducerRecord<byte[], byte[]>> records) {
+        String rows = records.size() > 1 ? records.size() + " rows" : "the row with id " + records.firstKey();
+        return rows + " of " + tables.table() + " to the topics "
+                + records.values().stream()
+                        .map(ProducerRecord::topic)
+                        .distinct()
+                        .toList();
     }
 
     private static String adviceForRow(TxnError error, String topic) {
@@ -296,7 +312,7 @@ final class OutboxRelay {
     }
 
     Optional<Throwable> failure() {
-        return Optional.ofNullable(failure);
+        return Optional.ofNullable(unfinished != null ? unfinished : failure);
     }
 
     private boolean isClosedWithin(Duration time) {
@@ -314,7 +330,9 @@ final class OutboxRelay {
         awaitEnd();
         TransactionalProducer<byte[], byte[]> current = producer;
         if (thread.isAlive() && current != null) {
-            LOG.warn("{}: the relay has not finished in time. The next active relay sends the remaining records", name);
+            KafkaException timeout = notFinished();
+            unfinished = timeout;
+            LOG.warn("{}: {}", name, timeout.getMessage());
             current.close(Duration.ofSeconds(1));
         } else if (failure != null) {
             LOG.warn(
@@ -324,6 +342,20 @@ final class OutboxRelay {
                     tables.table(),
                     String.valueOf(failure));
         }
+    }
+
+    private KafkaException notFinished() {
+        var records = sending;
+        Throwable last = failure;
+        return new KafkaException(
+                "The relay has not finished in time. The next active relay sends the remaining records."
+                        + (records == null
+                                ? ""
+                                : " This relay was sending " + describe(records)
+                                        + ". Check that the brokers are running"
+                                        + " and that the topics and partitions exist. If one is missing, all later rows wait.")
+                        + (last == null ? "" : " Last failure: " + last),
+                last);
     }
 
     /** Waits despite an interrupt, because the rows of a job would otherwise wait for its next start. */

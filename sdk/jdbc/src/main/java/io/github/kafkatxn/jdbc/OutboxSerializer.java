@@ -67,11 +67,14 @@ final class OutboxSerializer implements AutoCloseable {
     @Override
     public void close() {
         for (LockedSerdes sameName : topics.values()) {
-            sameName.lock().lock();
-            try {
-                sameName.serdes().close();
-            } finally {
-                sameName.lock().unlock();
+            // A serializer may wait for a schema registry. Outbox.close() must not wait for it, or close it during a
+            // call.
+            if (sameName.lock().tryLock()) {
+                try {
+                    sameName.serdes().close();
+                } finally {
+                    sameName.lock().unlock();
+                }
             }
         }
     }
