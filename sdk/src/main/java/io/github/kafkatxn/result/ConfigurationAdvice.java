@@ -75,7 +75,8 @@ final class ConfigurationAdvice {
         } else if (cause instanceof InvalidRecordException) {
             return "the key of the record (cleanup.policy=compact requires one)";
         } else if (cause instanceof InvalidTimestampException) {
-            return "message.timestamp.before.max.ms or message.timestamp.after.max.ms of the topic";
+            return "the timestamp of the record (milliseconds since 1970) or, if it is correct,"
+                    + " message.timestamp.before.max.ms or message.timestamp.after.max.ms of the topic";
         } else if (cause instanceof UnsupportedCompressionTypeException) {
             return "compression.type";
         } else if (cause instanceof InvalidTopicException) {

@@ -13,10 +13,10 @@ public enum ErrorCategory {
     /** A temporary error. It ends after the client has looked up leaders, coordinators or topic ids again. */
     REFRESH_RETRIABLE,
 
-    /** The transaction cannot be committed. After an abort, the producer can begin the next one. */
+    /** The transaction cannot be committed. */
     ABORTABLE,
 
-    /** The application must recover. Usually it creates a new producer and continues at the committed offsets. */
+    /** The client cannot recover from this error by itself. */
     APPLICATION_RECOVERABLE,
 
     /** A setting, a permission or a record is wrong. The same call fails again until a person changes it. */

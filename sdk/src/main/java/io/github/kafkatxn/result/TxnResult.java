@@ -6,8 +6,8 @@ import java.util.function.Function;
 /**
  * The result of a call: a value, or an error in one of the five categories of KIP-1050.
  *
- * <p>Most callers only need the {@linkplain TxnError#action() action} of the error. {@link #fold} requires a function
- * for each category.
+ * <p>Only the {@linkplain TxnError#action() action} of the error says what to do next, because errors of one category
+ * can need different actions. {@link #fold} requires a function for each category.
  *
  * <pre>{@code
  * TxnResult<TransactionStats> committed = transaction.commit();
@@ -56,7 +56,7 @@ public sealed interface TxnResult<T> {
     record RefreshRetriable<T>(TxnError failure) implements TxnResult<T> {}
 
     /**
-     * The transaction must be aborted. After that, the producer can begin the next one.
+     * The transaction cannot be committed.
      *
      * @param failure the error
      * @param <T> the type that a successful call returns
@@ -64,7 +64,7 @@ public sealed interface TxnResult<T> {
     record Abortable<T>(TxnError failure) implements TxnResult<T> {}
 
     /**
-     * The application must recover, usually with a new producer.
+     * The client cannot recover from this error by itself.
      *
      * @param failure the error
      * @param <T> the type that a successful call returns
@@ -72,7 +72,7 @@ public sealed interface TxnResult<T> {
     record ApplicationRecoverable<T>(TxnError failure) implements TxnResult<T> {}
 
     /**
-     * A person must change a setting, a permission or a record.
+     * A setting, a permission or a record is wrong.
      *
      * @param failure the error
      * @param <T> the type that a successful call returns
