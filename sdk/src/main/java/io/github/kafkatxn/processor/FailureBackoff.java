@@ -95,10 +95,15 @@ final class FailureBackoff {
                 : null;
     }
 
-    /** The client reports a wrong plugin with a plain KafkaException, as it does for temporary errors of a broker. */
+    /**
+     * The client reports a wrong plugin with a plain KafkaException, as it does for temporary errors of a broker. A
+     * failure in {@code configure} can be temporary, because a plugin may connect to another system there.
+     */
     private static boolean isFromPluginCreation(Throwable cause) {
         return Stream.of(cause.getStackTrace())
-                .anyMatch(frame -> frame.getMethodName().equals("getConfiguredInstance"));
+                .map(StackTraceElement::getMethodName)
+                .takeWhile(method -> !method.equals("configure"))
+                .anyMatch("getConfiguredInstance"::equals);
     }
 
     /** A broker also returns this error once if it has converted the group back to the classic protocol. */

@@ -10,10 +10,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
 import org.junit.jupiter.api.AutoClose;
@@ -43,6 +45,39 @@ class ExtremeSettingsTest extends ProcessorContract {
 
         assertThat(reason.kind()).isEqualTo(StopReason.Kind.CONFIGURATION);
         assertThat(reason.message()).contains("interceptor.classes", name);
+    }
+
+    @Test
+    void aTemporaryFailureToConfigureAnInterceptorDoesNotStopTheProcessor() {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+
+        start(withDefaults(topics)
+                .producerProperty("interceptor.classes", FailingOnce.class.getName())
+                .producerProperty(FailingOnce.FAILED, new AtomicBoolean())
+                .on(topics.input(), topics.copy()));
+
+        assertCopied(topics);
+    }
+
+    /** Fails like an interceptor that cannot create a Kafka client of its own at the moment. */
+    public static final class FailingOnce implements ProducerInterceptor<byte[], byte[]> {
+        static final String FAILED = "test.failed";
+
+        @Override
+        public void configure(Map<String, ?> configs) {
+            if (!((AtomicBoolean) Objects.requireNonNull(configs.get(FAILED))).getAndSet(true)) {
+                throw new KafkaException("Failed to construct kafka producer");
+            }
+        }
+
+        @Override
+        public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
+            return record;
+        }
+
+        @Override
+        public void close() {}
     }
 
     /** The lane first commits the position at which it starts. */
