@@ -306,6 +306,25 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
+    void anOutboxThatClosesWithoutAFreeConnectionSaysWhatToCheck(ReferenceCluster kafka) throws Exception {
+        CompletableFuture<Void> free = new CompletableFuture<>();
+        Thread test = Thread.currentThread();
+        Outbox outbox = shop.outbox(shop.database(ObservedDataSource.of(shop.pool, step -> {
+            if (!Thread.currentThread().equals(test)) {
+                free.join();
+            }
+        })));
+        try {
+            outbox.close();
+
+            assertThat(outbox.failure().orElseThrow())
+                    .hasMessageContainingAll(kafka.bootstrapServers().split(",", -1)[0], "free connection");
+        } finally {
+            free.complete(null);
+        }
+    }
+
+    @Test
     void closingAnOutboxDoesNotWaitForASerializer() throws Exception {
         CompletableFuture<Void> serializing = new CompletableFuture<>();
         CompletableFuture<byte[]> serialized = new CompletableFuture<>();

@@ -137,8 +137,9 @@ public final class Outbox implements AutoCloseable {
      * Stops the relay, and waits at most 10 seconds, also if the thread is interrupted. First sends the waiting records
      * for up to 4 seconds or until the first failure, unless another relay is active. If the active relay has shown no
      * heartbeat since this outbox started, this method takes over, at the earliest 2 seconds after the start. Another
-     * instance or the next start sends the remaining records. If Kafka does not answer in time, {@link #failure()} is
-     * present afterwards. Serdes that a call of {@link #send} is still using are not closed.
+     * instance or the next start sends the remaining records. If the relay has not finished after 8 seconds,
+     * {@link #failure()} is present afterwards. An empty {@code failure()} does not mean that all records were sent.
+     * Serdes that a call of {@link #send} is still using are not closed.
      */
     @Override
     public void close() {

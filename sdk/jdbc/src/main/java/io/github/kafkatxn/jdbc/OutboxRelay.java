@@ -20,6 +20,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
+import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
@@ -65,8 +66,8 @@ final class OutboxRelay {
     /** The rows whose Kafka transaction is open. */
     private volatile @Nullable SortedMap<Long, ProducerRecord<byte[], byte[]>> sending;
 
-    /** Set if close() has stopped waiting. Later failures only say that the producer is closed. */
-    private volatile @Nullable Throwable unfinished;
+    /** Set if close() has stopped waiting. It hides later failures, because the closed producer causes them. */
+    private volatile @Nullable Throwable closeTimeoutFailure;
 
     private volatile long closedAt;
     private int failures;
@@ -312,7 +313,7 @@ final class OutboxRelay {
     }
 
     Optional<Throwable> failure() {
-        return Optional.ofNullable(unfinished != null ? unfinished : failure);
+        return Optional.ofNullable(closeTimeoutFailure != null ? closeTimeoutFailure : failure);
     }
 
     private boolean isClosedWithin(Duration time) {
@@ -329,11 +330,13 @@ final class OutboxRelay {
         closed.countDown();
         awaitEnd();
         TransactionalProducer<byte[], byte[]> current = producer;
-        if (thread.isAlive() && current != null) {
+        if (thread.isAlive()) {
             KafkaException timeout = notFinished();
-            unfinished = timeout;
+            closeTimeoutFailure = timeout;
             LOG.warn("{}: {}", name, timeout.getMessage());
-            current.close(Duration.ofSeconds(1));
+            if (current != null) {
+                current.close(Duration.ofSeconds(1));
+            }
         } else if (failure != null) {
             LOG.warn(
                     "{}: the outbox was closed while its relay was failing. The next active relay sends the records"
@@ -347,15 +350,15 @@ final class OutboxRelay {
     private KafkaException notFinished() {
         var records = sending;
         Throwable last = failure;
-        return new KafkaException(
-                "The relay has not finished in time. The next active relay sends the remaining records."
-                        + (records == null
-                                ? ""
-                                : " This relay was sending " + describe(records)
-                                        + ". Check that the brokers are running"
-                                        + " and that the topics and partitions exist. If one is missing, all later rows wait.")
-                        + (last == null ? "" : " Last failure: " + last),
-                last);
+        String message = "The relay has not finished in time. If " + tables.table()
+                + " has rows, the next active relay sends them. Check that the brokers (bootstrap.servers="
+                + settings.properties().get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG)
+                + ") and the database respond, and that the data source has a free connection.";
+        if (records != null) {
+            message += " This relay was sending " + describe(records)
+                    + ". If a topic or a partition does not exist, all later rows wait until you create it.";
+        }
+        return new KafkaException(last == null ? message : message + " Last failure: " + last, last);
     }
 
     /** Waits despite an interrupt, because the rows of a job would otherwise wait for its next start. */
