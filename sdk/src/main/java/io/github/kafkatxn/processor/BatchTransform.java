@@ -24,7 +24,8 @@ public interface BatchTransform<K, V> {
      * @param outputs receives the output records. Only this thread may use it, and only until this method returns
      * @throws Exception if the batch has failed. The processor then calls the transform again with one record at a
      *     time, to find the record that fails. If one of these calls fails because of an outage, the remaining records
-     *     form a batch again after the outage. If that batch fails too, they get only single calls
+     *     form a batch again after the outage. If that batch fails too, the processor calls the transform once for each
+     *     of them
      */
     void transform(List<ConsumerRecord<K, V>> records, Outputs outputs) throws Exception;
 }
