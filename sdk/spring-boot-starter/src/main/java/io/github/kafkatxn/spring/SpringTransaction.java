@@ -237,7 +237,8 @@ final class SpringTransaction implements JdbcTransaction {
     public void commit() {
         try {
             manager.commit(status);
-        } catch (RuntimeException e) {
+        } catch (Exception e) {
+            // A callback in Kotlin can throw a checked exception.
             if (!committed) {
                 throw e;
             }

@@ -23,6 +23,7 @@ import jakarta.persistence.LockModeType;
 import jakarta.persistence.PostPersist;
 import jakarta.persistence.PostUpdate;
 import jakarta.persistence.Version;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
@@ -38,12 +39,15 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
@@ -145,6 +149,28 @@ class JpaTest {
 
             assertThat(storedVersion(context)).isOne();
             assertThat(commits).hasValue(1);
+        });
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aCheckedExceptionOfACallbackAfterTheCommitIsLogged(ReferenceCluster kafka, CapturedOutput log) {
+        application(kafka).run(context -> {
+            kafka.produce("orders", null, "1");
+            TransactionSynchronization callback = new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                    throwUndeclared(new IOException("no mail server"));
+                }
+            };
+
+            process(
+                    kafka,
+                    context,
+                    (connection, order, outputs) ->
+                            TransactionSynchronizationManager.registerSynchronization(callback));
+
+            assertThat(log).contains("A callback has failed after the database commit", "no mail server");
         });
     }
 
@@ -395,6 +421,11 @@ class JpaTest {
         JpaTransactionManager shop(EntityManagerFactory factory) {
             return new JpaTransactionManager(factory);
         }
+    }
+
+    @SuppressWarnings("unchecked")
+    private static <E extends Exception> void throwUndeclared(Exception exception) throws E {
+        throw (E) exception;
     }
 
     private static void process(
