@@ -101,7 +101,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
      */
     public final void start() {
         if (!started.compareAndSet(false, true)) {
-            throw new IllegalStateException("this processor was started before; build another one");
+            throw new IllegalStateException(
+                    "this processor was started before. Call either run() or start(), and only once. To start again, build another processor");
         }
         for (Lane lane : lanes) {
             try {
