@@ -86,7 +86,10 @@ public final class TransactionPool<K, V> implements AutoCloseable {
     private final Duration closeTimeout;
     private final Serializer<? super K> keySerializer;
     private final Serializer<? super V> valueSerializer;
-    private int running;
+
+    /** The number of running calls, plus one until {@link #close} has closed the producers. */
+    private int users = 1;
+
     private boolean closed;
 
     private TransactionPool(
@@ -221,6 +224,7 @@ public final class TransactionPool<K, V> implements AutoCloseable {
             if (awaitCalls(deadline.earlier(closeTimeout.dividedBy(4)))) {
                 queue.stop();
                 closeProducers(deadline);
+                leave();
             }
         } finally {
             if (interrupted) {
@@ -249,8 +253,6 @@ public final class TransactionPool<K, V> implements AutoCloseable {
                 }
             }
         }
-        Utils.closeQuietly(keySerializer, "key serializer");
-        Utils.closeQuietly(valueSerializer, "value serializer");
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
@@ -260,12 +262,19 @@ public final class TransactionPool<K, V> implements AutoCloseable {
         if (closed) {
             throw new IllegalStateException("this pool is closed, so no record was sent");
         }
-        running++;
+        users++;
     }
 
-    private synchronized void leave() {
-        running--;
-        notifyAll();
+    /** The last user closes the serializers, because a call may still wait in one of them after the close timeout. */
+    private void leave() {
+        synchronized (this) {
+            notifyAll();
+            if (--users > 0) {
+                return;
+            }
+        }
+        Utils.closeQuietly(keySerializer, "key serializer");
+        Utils.closeQuietly(valueSerializer, "value serializer");
     }
 
     /** {@return false if the pool was already closed} */
@@ -273,7 +282,7 @@ public final class TransactionPool<K, V> implements AutoCloseable {
         boolean first = !closed;
         boolean interrupted = false;
         closed = true;
-        while (first && running > 0 && !deadline.hasPassed()) {
+        while (first && users > 1 && !deadline.hasPassed()) {
             try {
                 TimeUnit.NANOSECONDS.timedWait(this, deadline.remaining().toNanos());
             } catch (InterruptedException e) {

@@ -7,13 +7,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.metrics.TransactionMetrics;
 import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.BatchResult.Committed;
 import io.github.kafkatxn.result.BatchResult.NotCommitted;
 import io.github.resilience4j.retry.RetryConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RoundRobinPartitioner;
@@ -61,6 +64,39 @@ class TransactionPoolTest {
                     .isInstanceOf(SerializationException.class)
                     .hasMessageContainingAll("StringSerializer", "value serializer", "out", "Integer");
         }
+    }
+
+    @Test
+    void aSerializerThatIsInUseIsClosedWhenItsCallReturns() {
+        CompletableFuture<Void> started = new CompletableFuture<>();
+        CompletableFuture<Void> mayReturn = new CompletableFuture<>();
+        AtomicInteger closed = new AtomicInteger();
+        class SlowSerializer extends StringSerializer {
+            @Override
+            public byte[] serialize(String topic, String data) {
+                started.complete(null);
+                mayReturn.join();
+                return super.serialize(topic, data);
+            }
+
+            @Override
+            public void close() {
+                closed.incrementAndGet();
+            }
+        }
+        TransactionPool<String, String> pool =
+                TransactionPool.start(SETTINGS, 1, StringSerializer::new, SlowSerializer::new);
+        var call = CompletableFuture.supplyAsync(
+                () -> pool.run(Duration.ofMinutes(1), batch -> batch.send(new ProducerRecord<>("out", "a"))));
+        started.join();
+
+        pool.close();
+        int closedWhileInUse = closed.get();
+        mayReturn.complete(null);
+
+        assertThat(call.join()).isInstanceOf(BatchResult.NotCommitted.class);
+        assertThat(closedWhileInUse).isZero();
+        assertThat(closed).hasValue(1);
     }
 
     @Test
