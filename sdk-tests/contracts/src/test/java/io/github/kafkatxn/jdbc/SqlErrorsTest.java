@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The states and codes come from real servers, including MySQL 9.6 and MariaDB 10.11. */
+/** Most states and codes come from real servers, including MySQL 9.6 and MariaDB 10.11. */
 class SqlErrorsTest {
 
     @ParameterizedTest
@@ -20,6 +20,7 @@ class SqlErrorsTest {
         "running with the --read-only option, HY000, 1290, false",
         "Query execution was interrupted (max_statement_time exceeded), 70100, 1969, false",
         "could not open file, 58P01, 0, false",
+        "could not extend file \"base/5/16384\": Disk quota exceeded, XX000, 0, false",
         "type order_status does not exist, 42704, 0, false",
         "there is no unique or exclusion constraint matching the ON CONFLICT specification, 42P10, 0, false",
         "Sequence not found, 90036, 90036, false",
@@ -59,8 +60,12 @@ class SqlErrorsTest {
     @ParameterizedTest
     @CsvSource(
             quoteCharacter = '"',
-            value = {"Unknown column 'NaN' in 'field list', 42S22", "record r is not assigned yet, 55000"})
-    void aValueThatLooksLikeAMissingMigrationBlamesTheRecord(String message, String state) {
+            value = {
+                "Unknown column 'NaN' in 'field list', 42S22",
+                "record r is not assigned yet, 55000",
+                "parse error - invalid geometry, XX000"
+            })
+    void aValueThatLooksLikeAFailureOfTheDatabaseBlamesTheRecord(String message, String state) {
         assertThat(SqlErrors.isTemporary(new SQLException(message, state))).isFalse();
     }
 }

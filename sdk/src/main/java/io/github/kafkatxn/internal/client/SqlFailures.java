@@ -100,6 +100,8 @@ public final class SqlFailures {
     public static boolean isUnavailable(SQLException e) {
         return hasState(e, UNAVAILABLE_STATES)
                 || hasMySqlCode(e, MYSQL_UNAVAILABLE_CODES)
+                // PostgreSQL has no state for some errors of the file system. Extensions use XX000 for invalid values.
+                || (hasState(e, List.of("XX000")) && hasMessage(e, List.of(" file \"")))
                 || (e instanceof SQLTransientException && !isUnknownToDriver(e))
                 || e instanceof SQLNonTransientConnectionException
                 || e instanceof SQLRecoverableException
