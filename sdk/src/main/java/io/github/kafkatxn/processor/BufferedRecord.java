@@ -75,6 +75,9 @@ final class BufferedRecord {
     /** Time of the first attempt that failed because of the current outage, in {@link System#nanoTime()}. */
     long waitingSince;
 
+    /** Like {@link #waitingSince}, but each failure other than a missing output topic starts this time again. */
+    long waitingForTopicSince;
+
     /** When the next attempt is due, in {@link System#nanoTime()}. */
     long retryAt;
 

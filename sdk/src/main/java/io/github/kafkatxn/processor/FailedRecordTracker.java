@@ -312,13 +312,18 @@ final class FailedRecordTracker {
             outageSince = System.nanoTime();
             lane.notifyListeners(listener -> listener.onOutageStarted(lane.number, cause));
         }
-        record.waitingSince = record.outageAttempts == 1 ? System.nanoTime() : record.waitingSince;
-        Duration since = Duration.ofNanos(System.nanoTime() - record.waitingSince);
-        if (cause instanceof MissingTopicException && ClusterCheck.isTooLate(since, settings)) {
+        long now = System.nanoTime();
+        boolean first = record.outageAttempts == 1;
+        boolean missingTopic = cause instanceof MissingTopicException;
+        record.waitingSince = first ? now : record.waitingSince;
+        record.waitingForTopicSince = first || !missingTopic ? now : record.waitingForTopicSince;
+        boolean givesUp = Duration.ofNanos(now - record.waitingSince).compareTo(settings.giveUpAfter) > 0;
+        if (missingTopic
+                && (givesUp || ClusterCheck.isTooLate(Duration.ofNanos(now - record.waitingForTopicSince), settings))) {
             lane.stop(StopReason.of(Kind.CONFIGURATION, cause.getMessage() + ". Input: " + record + "."));
             return;
         }
-        if (since.compareTo(settings.giveUpAfter) > 0) {
+        if (givesUp) {
             lane.stop(StopReason.of(
                     Kind.GAVE_UP,
                     record + " has waited for the end of an outage for longer than giveUpAfter=" + settings.giveUpAfter

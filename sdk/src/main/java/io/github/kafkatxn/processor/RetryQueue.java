@@ -96,6 +96,9 @@ final class RetryQueue {
 
     /** Starts the time again that each record may wait for the end of an outage. */
     void restartWaits(long now) {
-        early.records.forEach(record -> record.waitingSince = now);
+        for (BufferedRecord record : early.records) {
+            record.waitingSince = now;
+            record.waitingForTopicSince = now;
+        }
     }
 }

@@ -113,7 +113,7 @@ abstract class MissingTopicsContract extends ProcessorContract {
                 .doesNotContain("Change");
     }
 
-    private Topics topicsWithout(Missing missing) {
+    Topics topicsWithout(Missing missing) {
         return new Topics(
                 unique("group"),
                 missing == Missing.INPUT ? unique("in") : topic("in", 1),

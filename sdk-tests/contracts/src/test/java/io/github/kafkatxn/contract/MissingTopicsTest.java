@@ -1,7 +1,16 @@
 package io.github.kafkatxn.contract;
 
+import static io.github.kafkatxn.contract.ClusterProbe.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.processor.OutageException;
+import io.github.kafkatxn.processor.Processor;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
 
 class MissingTopicsTest {
 
@@ -13,6 +22,33 @@ class MissingTopicsTest {
         @Override
         protected KafkaTarget target() {
             return target;
+        }
+
+        @Test
+        void anEarlierOutageDoesNotShortenTheWaitForAnOutputTopic() throws InterruptedException {
+            Topics topics = topicsWithout(Missing.OUTPUT);
+            AtomicBoolean outage = new AtomicBoolean(true);
+            AtomicInteger attemptsAfterOutage = new AtomicInteger();
+            ProcessorEvents events = new ProcessorEvents();
+            feed(topics, 0, 1);
+            Processor processor = start(withDefaults(topics).listener(events).on(topics.input(), (record, outputs) -> {
+                if (outage.get()) {
+                    throw new OutageException("the service is unavailable");
+                }
+                attemptsAfterOutage.incrementAndGet();
+                topics.copy().transform(record, outputs);
+            }));
+            eventually("the outage").until(() -> !events.outages().isEmpty());
+            takeTime(Duration.ofMinutes(1));
+
+            outage.set(false);
+            eventually("a second attempt, or a stop")
+                    .until(() -> attemptsAfterOutage.get() > 1
+                            || processor.stopReason().isPresent());
+            probe().createTopic(topics.out(), 1);
+
+            assertThat(processor.stopReason()).isEmpty();
+            assertCopied(topics);
         }
     }
 
