@@ -97,8 +97,9 @@ final class OutboxRelay {
                     relay(row);
                 }
             } catch (ReplacedException e) {
-                failed(new KafkaException("The relay of another instance has taken over, because this one made no"
-                        + " progress. If this happens repeatedly, increase takeoverAfter=" + takeoverAfter));
+                failed(new KafkaException("This relay is no longer the active one. Probably it made no progress, and"
+                        + " another instance has taken over. If this happens repeatedly, increase takeoverAfter="
+                        + takeoverAfter));
             } catch (SQLException e) {
                 failed(database.failure("use the outbox", e));
             } catch (Throwable e) {
