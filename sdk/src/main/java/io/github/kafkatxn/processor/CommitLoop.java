@@ -61,6 +61,7 @@ final class CommitLoop {
     private int batchSize;
     private int partitionChanges;
     private long fastCommits;
+    private boolean hasConnected;
 
     CommitLoop(Lane lane, int number) {
         this.lane = lane;
@@ -408,12 +409,18 @@ final class CommitLoop {
             if (error == null) {
                 lane.clientCreated(
                         String.valueOf(settings.properties().get(ProducerConfig.CLIENT_ID_CONFIG)), producer::metrics);
+                hasConnected = true;
                 return true;
             }
             if (error.cause() instanceof InvalidTxnTimeoutException && settings != configured) {
                 // The brokers have a lower transaction.max.timeout.ms than allowMoreTime() expects.
                 settings = configured;
                 longestTransaction = configured.transactionTimeout();
+            } else if (error.action() == Action.STOP && producer.metrics().isEmpty()) {
+                clientNotCreated(error);
+                if (lane.isStopping()) {
+                    return false;
+                }
             } else if (!lane.backoff.waitBeforeRetry(error)) {
                 return false;
             }
@@ -423,6 +430,15 @@ final class CommitLoop {
             }
         } while (!lane.isStopping());
         return false;
+    }
+
+    /** If the same settings have worked before, the cause is probably temporary, such as a replaced key store. */
+    private void clientNotCreated(TxnError error) throws InterruptedException {
+        if (hasConnected) {
+            lane.backoff.waitBeforeNewClient(error);
+        } else {
+            lane.stop(StopReason.cannotCreate("producer", error.cause()));
+        }
     }
 
     private TxnError withAdvice(TxnError initFailure) {

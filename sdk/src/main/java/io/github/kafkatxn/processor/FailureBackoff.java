@@ -7,7 +7,6 @@ import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.jspecify.annotations.Nullable;
@@ -83,27 +82,10 @@ final class FailureBackoff {
                     + " id. A group with another id does not continue at the offsets of this group";
         }
         Throwable linkage = Causes.find(cause, LinkageError.class::isInstance);
-        if (linkage != null) {
-            return "A Kafka client cannot load a class or a native library: " + StopReason.withoutPeriod(linkage)
-                    + ". Check the class path. Compression also needs a writable java.io.tmpdir";
-        }
-        return error.action() == Action.STOP && isFromPluginCreation(cause)
-                ? Causes.withRoot(
-                        "A Kafka client cannot create a plugin. Check interceptor.classes, metric.reporters and the"
-                                + " class path. Failure: " + cause,
-                        cause)
-                : null;
-    }
-
-    /**
-     * The client reports a wrong plugin with a plain KafkaException, as it does for temporary errors of a broker. A
-     * failure in {@code configure} can be temporary, because a plugin may connect to another system there.
-     */
-    private static boolean isFromPluginCreation(Throwable cause) {
-        return Stream.of(cause.getStackTrace())
-                .map(StackTraceElement::getMethodName)
-                .takeWhile(method -> !method.equals("configure"))
-                .anyMatch("getConfiguredInstance"::equals);
+        return linkage == null
+                ? null
+                : "A Kafka client cannot load a class or a native library: " + StopReason.withoutPeriod(linkage)
+                        + ". Check the class path. Compression also needs a writable java.io.tmpdir";
     }
 
     /** A broker also returns this error once if it has converted the group back to the classic protocol. */

@@ -317,9 +317,7 @@ final class Lane {
                 if (Causes.find(e, Error.class::isInstance) != null) {
                     throw e;
                 }
-                String message =
-                        Causes.withRoot("Cannot create the consumer. Correct its properties. Failure: " + e, e);
-                stop(StopReason.of(Kind.CONFIGURATION, message, e));
+                stop(StopReason.cannotCreate("consumer", e));
                 throw new InterruptedException("the processor stops");
             }
         }

@@ -126,6 +126,11 @@ final class Settings {
             this.partitionerProperties.put(ProducerConfig.PARTITIONER_CLASS_CONFIG, partitioner);
         }
         Map<String, Object> parsed = parse("producer", ProducerConfig.configDef(), partitionerProperties);
+        if (parsed.get(ProducerConfig.PARTITIONER_CLASS_CONFIG) instanceof Class<?> type) {
+            require(
+                    Partitioner.class.isAssignableFrom(type),
+                    "partitioner.class=" + type.getName() + " must implement " + Partitioner.class.getName());
+        }
         this.sizeLimit = RecordSizeLimit.of(producer.properties());
         this.bufferMemory = (Long) Objects.requireNonNull(parsed.get(ProducerConfig.BUFFER_MEMORY_CONFIG));
         this.largestBatch = number(parsed, ProducerConfig.BATCH_SIZE_CONFIG);

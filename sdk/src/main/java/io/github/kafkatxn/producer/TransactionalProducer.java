@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.PartitionInfo;
@@ -128,8 +129,12 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
                 if (e instanceof TimeoutException && pauseAfterUnknownHost(deadline)) {
                     continue;
                 }
-                // The exception only says that the client could not be created. Its cause has the reason.
-                Throwable why = ProducerCore.isPlainKafkaException(e) && e.getCause() != null ? e.getCause() : e;
+                // The exception only says that the client could not be created. Its cause has the reason. The
+                // classifier
+                // would mistake an exception of a plugin, such as an IllegalStateException, for a wrong call.
+                Throwable why = ProducerCore.isPlainKafkaException(e) && e.getCause() instanceof KafkaException cause
+                        ? cause
+                        : e;
                 return TxnResult.failure(ErrorClassifier.classify(Operation.INIT, why, Condition.NEW));
             }
         }

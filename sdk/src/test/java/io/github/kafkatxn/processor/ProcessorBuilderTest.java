@@ -49,6 +49,7 @@ class ProcessorBuilderTest {
                 Arguments.of(builder(servers).maxDeliveries(3), "maxAttempts"),
                 Arguments.of(builder(servers).deadLetterTopic("a b"), "deadLetterTopic='a b' must"),
                 Arguments.of(builder(servers).producerProperty("partitioner.class", "Unknown"), "partitioner.class"),
+                Arguments.of(builder(servers).producerProperty("partitioner.class", String.class), "must implement"),
                 Arguments.of(builder(servers).producerProperty("value.serializer", StringSerializer.class), "Topic.of"),
                 Arguments.of(builder(servers).commitInterval(Duration.ofSeconds(30)), "transaction.timeout.ms"));
     }

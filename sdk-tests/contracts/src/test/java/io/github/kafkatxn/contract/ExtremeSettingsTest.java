@@ -15,13 +15,12 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Settings and topics that are far from the usual ones. */
 class ExtremeSettingsTest extends ProcessorContract {
@@ -34,40 +33,54 @@ class ExtremeSettingsTest extends ProcessorContract {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"no.such.Interceptor", "org.apache.kafka.clients.producer.ProducerInterceptor"})
-    void aProducerInterceptorThatCannotBeCreatedStopsTheProcessor(String name) {
+    @CsvSource({
+        "interceptor.classes, no.such.Interceptor, no.such.Interceptor",
+        "interceptor.classes, org.apache.kafka.clients.producer.ProducerInterceptor, ProducerInterceptor",
+        "interceptor.classes, java.lang.String, java.lang.String",
+        "security.protocol, SSL, no-such-truststore"
+    })
+    void aProducerThatCannotBeCreatedStopsTheStart(String property, String value, String named) {
         Topics topics = topics(1);
 
         StopReason reason = awaitStop(start(withDefaults(topics)
-                .producerProperty("interceptor.classes", name)
+                .producerProperty(property, value)
+                .producerProperty("ssl.truststore.location", "no-such-truststore")
                 .giveUpAfter(Duration.ofSeconds(20))
                 .on(topics.input(), topics.copy())));
 
         assertThat(reason.kind()).isEqualTo(StopReason.Kind.CONFIGURATION);
-        assertThat(reason.message()).contains("interceptor.classes", name);
+        assertThat(reason.message()).contains("Cannot create the producer", named);
     }
 
     @Test
-    void aTemporaryFailureToConfigureAnInterceptorDoesNotStopTheProcessor() {
+    void aRunningProcessorTriesAgainIfItCannotCreateAProducer() {
         Topics topics = topics(1);
+        AtomicBoolean failNext = new AtomicBoolean();
+        feed(topics, 0, 1);
+        start(withDefaults(topics)
+                .instance("a")
+                .producerProperty("interceptor.classes", FailingOnce.class.getName())
+                .producerProperty(FailingOnce.FAIL_NEXT, failNext)
+                .on(topics.input(), topics.copy()));
+        awaitLagZero(topics);
+
+        failNext.set(true);
+        fence(topics.group() + "/a/0/0");
+        fence(topics.group() + "/a/0/1");
         feed(topics, 0, 1);
 
-        start(withDefaults(topics)
-                .producerProperty("interceptor.classes", FailingOnce.class.getName())
-                .producerProperty(FailingOnce.FAILED, new AtomicBoolean())
-                .on(topics.input(), topics.copy()));
-
         assertCopied(topics);
+        assertThat(failNext).isFalse();
     }
 
-    /** Fails like an interceptor that cannot create a Kafka client of its own at the moment. */
+    /** Fails like an interceptor that cannot reach another system at the moment. */
     public static final class FailingOnce implements ProducerInterceptor<byte[], byte[]> {
-        static final String FAILED = "test.failed";
+        static final String FAIL_NEXT = "test.fail.next";
 
         @Override
         public void configure(Map<String, ?> configs) {
-            if (!((AtomicBoolean) Objects.requireNonNull(configs.get(FAILED))).getAndSet(true)) {
-                throw new KafkaException("Failed to construct kafka producer");
+            if (((AtomicBoolean) Objects.requireNonNull(configs.get(FAIL_NEXT))).getAndSet(false)) {
+                throw new IllegalStateException("the audit service is unavailable");
             }
         }
 
