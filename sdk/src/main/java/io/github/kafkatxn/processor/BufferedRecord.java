@@ -75,7 +75,10 @@ final class BufferedRecord {
     /** Time of the first attempt that failed because of the current outage, in {@link System#nanoTime()}. */
     long waitingSince;
 
-    /** Like {@link #waitingSince}, but each failure other than a missing output topic starts this time again. */
+    /** Whether an attempt during the current outage has found that an output topic is missing. */
+    boolean missesTopic;
+
+    /** Time of the first such attempt, in {@link System#nanoTime()}. */
     long waitingForTopicSince;
 
     /** When the next attempt is due, in {@link System#nanoTime()}. */

@@ -316,7 +316,11 @@ final class FailedRecordTracker {
         boolean first = record.outageAttempts == 1;
         boolean missingTopic = cause instanceof MissingTopicException;
         record.waitingSince = first ? now : record.waitingSince;
-        record.waitingForTopicSince = first || !missingTopic ? now : record.waitingForTopicSince;
+        record.missesTopic &= !first;
+        if (missingTopic && !record.missesTopic) {
+            record.missesTopic = true;
+            record.waitingForTopicSince = now;
+        }
         boolean givesUp = Duration.ofNanos(now - record.waitingSince).compareTo(settings.giveUpAfter) > 0;
         if (missingTopic
                 && (givesUp || ClusterCheck.isTooLate(Duration.ofNanos(now - record.waitingForTopicSince), settings))) {
