@@ -77,6 +77,7 @@ final class Lane {
     /** Counts the threads that still run: the polling thread, the workers and the commit loops. */
     private final CountDownLatch running;
 
+    private boolean hasCreatedConsumer;
     private volatile boolean paused;
     private volatile @Nullable Input input;
 
@@ -301,14 +302,17 @@ final class Lane {
     }
 
     /**
-     * Creates a consumer. While the DNS does not know the brokers, tries again.
+     * Creates a consumer. Tries again while the DNS does not know the brokers, or if the same settings have worked
+     * before.
      *
      * @throws InterruptedException if the processor stops meanwhile
      */
     <T> T createClient(Map<String, ?> properties, Supplier<T> constructor) throws InterruptedException {
         while (true) {
             try {
-                return Bootstrap.create(properties, constructor);
+                T client = Bootstrap.create(properties, constructor);
+                hasCreatedConsumer = true;
+                return client;
             } catch (TimeoutException e) {
                 if (!backoff.waitBeforeRetry(ErrorClassifier.classify(Operation.POLL, e, Condition.NEW))) {
                     throw new InterruptedException("the processor stops");
@@ -317,8 +321,14 @@ final class Lane {
                 if (Causes.find(e, Error.class::isInstance) != null) {
                     throw e;
                 }
-                stop(StopReason.cannotCreate("consumer", e));
-                throw new InterruptedException("the processor stops");
+                if (hasCreatedConsumer) {
+                    backoff.waitBeforeNewClient(ErrorClassifier.classify(Operation.POLL, e, Condition.NEW));
+                } else {
+                    stop(StopReason.cannotCreate("consumer", e));
+                }
+                if (isStopping()) {
+                    throw new InterruptedException("the processor stops");
+                }
             }
         }
     }

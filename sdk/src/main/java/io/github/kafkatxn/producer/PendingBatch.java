@@ -220,7 +220,9 @@ final class PendingBatch {
 
     private BatchResult notCommitted(Throwable why) {
         TxnError earlier = lastFailure;
-        boolean canRepeat = !(why instanceof IllegalStateException || why instanceof InterruptedException);
+        boolean canRepeat = !(why instanceof IllegalStateException
+                || why instanceof InterruptedException
+                || why instanceof LinkageError);
         String last = earlier == null ? "" : " Last failure: " + earlier.description();
         String advice = producerSettings != null && canRepeat && !namesCause(earlier)
                 ? TimeoutAdvice.ofDelivery(producerSettings)
@@ -253,6 +255,9 @@ final class PendingBatch {
         if (why instanceof InterruptedException) {
             return "end this thread, or clear the interrupt flag before you repeat the call.";
         }
+        if (why instanceof LinkageError) {
+            return "correct the class path; the log of the pool has the stack trace.";
+        }
         return isMissingTopic(lastFailure)
                 ? "create the topic, or correct its name; then make the same call again."
                 : "make the same call again; if this happens often, read the log of the pool, or increase the timeout"
@@ -260,6 +265,9 @@ final class PendingBatch {
     }
 
     private static String describe(Throwable why) {
-        return why instanceof InterruptedException ? "the thread was interrupted" : String.valueOf(why.getMessage());
+        if (why instanceof InterruptedException) {
+            return "the thread was interrupted";
+        }
+        return why instanceof Error ? why.toString() : String.valueOf(why.getMessage());
     }
 }

@@ -129,9 +129,8 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
                 if (e instanceof TimeoutException && pauseAfterUnknownHost(deadline)) {
                     continue;
                 }
-                // The exception only says that the client could not be created. Its cause has the reason. The
-                // classifier
-                // would mistake an exception of a plugin, such as an IllegalStateException, for a wrong call.
+                // The exception only says that the client could not be created. Its cause has the reason.
+                // Other causes stay wrapped, because an IllegalStateException of a plugin is not a wrong call.
                 Throwable why = ProducerCore.isPlainKafkaException(e) && e.getCause() instanceof KafkaException cause
                         ? cause
                         : e;

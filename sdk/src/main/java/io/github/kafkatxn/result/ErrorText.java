@@ -1,6 +1,7 @@
 package io.github.kafkatxn.result;
 
 import io.github.kafkatxn.internal.client.AcknowledgementErrors;
+import io.github.kafkatxn.internal.client.Causes;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.errors.ProducerFencedException;
@@ -22,6 +23,13 @@ final class ErrorText {
         StringBuilder text = new StringBuilder(400);
         text.append(operation).append(" failed (").append(category).append("): ");
         describe(text, cause);
+        if (operation == Operation.INIT) {
+            // The constructor of the client wraps a reason such as a wrong password several times.
+            Causes.of(cause)
+                    .skip(2)
+                    .reduce((outer, inner) -> inner)
+                    .ifPresent(root -> sentence(text.append(" Root cause: "), root));
+        }
         if (inDoubt) {
             text.append(" The transaction may be committed.");
         }

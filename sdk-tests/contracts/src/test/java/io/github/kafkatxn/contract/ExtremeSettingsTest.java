@@ -1,22 +1,34 @@
 package io.github.kafkatxn.contract;
 
+import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.ProcessorListener;
+import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionPool;
+import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.BatchResult;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
+import org.apache.kafka.common.metrics.JmxReporter;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -91,6 +103,93 @@ class ExtremeSettingsTest extends ProcessorContract {
 
         @Override
         public void close() {}
+    }
+
+    /** A lane of a share group replaces its first consumer after it has checked the cluster. */
+    @Test
+    void aRunningProcessorTriesAgainIfItCannotCreateAConsumer() {
+        Topics topics = topics(1);
+        AtomicInteger consumers = new AtomicInteger();
+
+        ShareProcessor processor = start(connected(ShareProcessor.builder(bootstrapServers(), topics.group()))
+                .atLeastOnce()
+                .deadLetterTopic(topics.deadLetters())
+                .consumerProperty("metric.reporters", SecondConsumerFails.class.getName())
+                .consumerProperty(SecondConsumerFails.CONSUMERS, consumers)
+                .on(topics.input(), topics.copy()));
+        eventually("a third consumer, or a stop")
+                .until(() -> consumers.get() > 2 || processor.stopReason().isPresent());
+
+        assertThat(processor.stopReason()).isEmpty();
+    }
+
+    /** Counts the consumers, and fails in the second one. */
+    public static final class SecondConsumerFails extends JmxReporter {
+        static final String CONSUMERS = "test.consumers";
+
+        @Override
+        public void configure(Map<String, ?> configs) {
+            if (configs.containsKey("group.id")
+                    && configs.get(CONSUMERS) instanceof AtomicInteger consumers
+                    && consumers.incrementAndGet() == 2) {
+                throw new IllegalStateException("the metrics service is unavailable");
+            }
+        }
+    }
+
+    @Test
+    void aPoolDoesNotAskForARetryIfAnInterceptorLacksAClass() {
+        String out = topic("out", 1);
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers(bootstrapServers())
+                .transactionalId(unique("pool"))
+                .property("interceptor.classes", MissingJar.class.getName())
+                .build();
+
+        try (var pool =
+                TransactionPool.<String, String>start(settings, 1, StringSerializer::new, StringSerializer::new)) {
+            assertThat(pool.run(Duration.ofMinutes(1), batch -> batch.send(new ProducerRecord<>(out, "a"))))
+                    .isInstanceOfSatisfying(BatchResult.NotCommitted.class, failed -> {
+                        assertThat(failed.error().action()).isEqualTo(Action.STOP);
+                        assertThat(failed.error().message()).contains("NoClassDefFoundError", "class path");
+                    });
+        }
+    }
+
+    /** Fails like an interceptor whose library is not on the class path. */
+    public static final class MissingJar implements ProducerInterceptor<byte[], byte[]> {
+        @Override
+        public void configure(Map<String, ?> configs) {}
+
+        @Override
+        public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
+            throw new NoClassDefFoundError("tracing/Span");
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    @Test
+    void initNamesTheRootCauseIfASerializerCannotBeConfigured() {
+        class Unconfigurable extends StringSerializer {
+            @Override
+            public void configure(Map<String, ?> configs, boolean isKey) {
+                throw new IllegalStateException(
+                        "no schema", new UncheckedIOException("registry", new IOException("wrong password")));
+            }
+        }
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers(bootstrapServers())
+                .transactionalId(unique("producer"))
+                .build();
+
+        try (var producer =
+                TransactionalProducer.<String, String>create(settings, StringSerializer::new, Unconfigurable::new)) {
+            assertThat(producer.init().error().orElseThrow().message())
+                    .contains("cannot be configured", "Root cause: IOException: wrong password")
+                    .doesNotContain("wrong time");
+        }
     }
 
     /** The lane first commits the position at which it starts. */
