@@ -416,7 +416,9 @@ final class CommitLoop {
                 // The brokers have a lower transaction.max.timeout.ms than allowMoreTime() expects.
                 settings = configured;
                 longestTransaction = configured.transactionTimeout();
-            } else if (error.action() == Action.STOP && producer.metrics().isEmpty()) {
+            } else if (error.action() == Action.STOP
+                    && producer.metrics().isEmpty()
+                    && !(error.cause() instanceof Error)) {
                 clientNotCreated(error);
                 if (lane.isStopping()) {
                     return false;

@@ -130,11 +130,11 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
                     continue;
                 }
                 // The exception only says that the client could not be created. Its cause has the reason.
-                // Other causes stay wrapped, because an IllegalStateException of a plugin is not a wrong call.
-                Throwable why = ProducerCore.isPlainKafkaException(e) && e.getCause() instanceof KafkaException cause
-                        ? cause
-                        : e;
-                return TxnResult.failure(ErrorClassifier.classify(Operation.INIT, why, Condition.NEW));
+                // A plugin's exception stays wrapped, because an IllegalStateException would look like a wrong call.
+                Throwable why = Objects.requireNonNullElse(e.getCause(), e);
+                boolean unwrap = ProducerCore.isPlainKafkaException(e)
+                        && (why instanceof KafkaException || why instanceof Error);
+                return TxnResult.failure(ErrorClassifier.classify(Operation.INIT, unwrap ? why : e, Condition.NEW));
             }
         }
     }
