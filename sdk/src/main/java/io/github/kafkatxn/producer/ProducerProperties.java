@@ -90,7 +90,6 @@ final class ProducerProperties {
                         + " delivery.timeout.ms=" + delivery
                         + ". Decrease their sum, or set delivery.timeout.ms"
                         + (needed > transaction ? " and transaction.timeout.ms" : "") + " to " + needed);
-        require(block >= 1, "max.block.ms=" + block + " must be at least 1 ms");
         require(
                 block <= callTimeout.toMillis(),
                 "max.block.ms=" + block + " must be at most callTimeout=" + callTimeout.toMillis() + " ms");

@@ -198,7 +198,7 @@ class ProducerSettingsTest {
                         "max.block.ms=30001",
                         "at most",
                         "30000 ms"),
-                invalid(b -> b.property("max.block.ms", 0), "max.block.ms=0", "at least 1"),
+                invalid(b -> b.property("max.block.ms", 0), "max.block.ms=0", "from 1 to"),
                 invalid(b -> b.property("retries", 0), "retries=0", "delivery.timeout.ms"),
                 invalid(
                         b -> b.property("max.in.flight.requests.per.connection", 6),

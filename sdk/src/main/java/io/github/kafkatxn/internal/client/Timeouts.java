@@ -1,10 +1,15 @@
 package io.github.kafkatxn.internal.client;
 
 import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
 
 /** Reads and completes the timeouts that an application has set for the producers of a processor or a pool. */
 public final class Timeouts {
+    private static final Set<String> MAY_BE_ZERO =
+            Set.of(ProducerConfig.LINGER_MS_CONFIG, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG);
+
     private Timeouts() {}
 
     /**
@@ -39,12 +44,15 @@ public final class Timeouts {
      * @param properties the properties of the application, after {@link ConfigVariables#resolve}
      * @param name the name of the timeout
      * @return its value in milliseconds, or 1 if it is not set
-     * @throws IllegalArgumentException if the value is not a number from 0 to {@link Integer#MAX_VALUE}
+     * @throws IllegalArgumentException if the value is not a number from 1 to {@link Integer#MAX_VALUE}.
+     *     {@code linger.ms} and {@code fetch.max.wait.ms} may also be 0
      */
     public static long millis(Map<String, Object> properties, String name) {
         String value = properties.getOrDefault(name, 1).toString().trim();
-        if (!value.matches("\\d{1,10}") || Long.parseLong(value) > Integer.MAX_VALUE) {
-            throw new IllegalArgumentException(name + "=" + value + " must be from 0 to " + Integer.MAX_VALUE + " ms");
+        int least = MAY_BE_ZERO.contains(name) ? 0 : 1;
+        if (!value.matches("\\d{1,10}") || Long.parseLong(value) < least || Long.parseLong(value) > Integer.MAX_VALUE) {
+            throw new IllegalArgumentException(
+                    name + "=" + value + " must be from " + least + " to " + Integer.MAX_VALUE + " ms");
         }
         return Long.parseLong(value);
     }
