@@ -129,6 +129,7 @@ public final class TransactionPool<K, V> implements AutoCloseable {
      * @param <V> value type
      * @return the pool; the caller closes it
      * @throws IllegalArgumentException if a setting is not possible; the message names the allowed range
+     * @throws RuntimeException the exception of a serializer that cannot be created or configured
      */
     public static <K, V> TransactionPool<K, V> start(
             ProducerSettings settings,
