@@ -61,7 +61,6 @@ final class CommitLoop {
     private int batchSize;
     private int partitionChanges;
     private long fastCommits;
-    private boolean hasConnected;
 
     CommitLoop(Lane lane, int number) {
         this.lane = lane;
@@ -409,20 +408,12 @@ final class CommitLoop {
             if (error == null) {
                 lane.clientCreated(
                         String.valueOf(settings.properties().get(ProducerConfig.CLIENT_ID_CONFIG)), producer::metrics);
-                hasConnected = true;
                 return true;
             }
             if (error.cause() instanceof InvalidTxnTimeoutException && settings != configured) {
                 // The brokers have a lower transaction.max.timeout.ms than allowMoreTime() expects.
                 settings = configured;
                 longestTransaction = configured.transactionTimeout();
-            } else if (error.action() == Action.STOP
-                    && producer.metrics().isEmpty()
-                    && !(error.cause() instanceof Error)) {
-                clientNotCreated(error);
-                if (lane.isStopping()) {
-                    return false;
-                }
             } else if (!lane.backoff.waitBeforeRetry(error)) {
                 return false;
             }
@@ -432,15 +423,6 @@ final class CommitLoop {
             }
         } while (!lane.isStopping());
         return false;
-    }
-
-    /** If the same settings have worked before, the cause is probably temporary, such as a replaced key store. */
-    private void clientNotCreated(TxnError error) throws InterruptedException {
-        if (hasConnected) {
-            lane.backoff.waitBeforeNewClient(error);
-        } else {
-            lane.stop(StopReason.cannotCreate("producer", error.cause()));
-        }
     }
 
     private TxnError withAdvice(TxnError initFailure) {

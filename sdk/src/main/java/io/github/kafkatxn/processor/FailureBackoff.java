@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
+import io.github.kafkatxn.internal.client.ClientCreationException;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
@@ -29,6 +30,7 @@ final class FailureBackoff {
 
     private final Lane lane;
     private final WarningLimiter warnings = new WarningLimiter();
+    private boolean hasSucceeded;
     private int failures;
     private long firstFailure;
     private long lastFailure;
@@ -99,7 +101,11 @@ final class FailureBackoff {
      * An error that the classifier does not know, such as UNKNOWN_SERVER_ERROR, is often temporary. A new client may
      * work.
      */
-    private static boolean isPermanent(TxnError error) {
+    private synchronized boolean isPermanent(TxnError error) {
+        if (error.cause() instanceof ClientCreationException) {
+            // If the same settings have worked before, the cause is probably temporary, such as a replaced key store.
+            return !hasSucceeded;
+        }
         return error.action() == Action.STOP
                 && (error.category() == ErrorCategory.INVALID_CONFIGURATION
                         || !(error.cause() instanceof KafkaException));
@@ -177,6 +183,7 @@ final class FailureBackoff {
 
     /** Resets the backoff, because the cluster works again. */
     synchronized void succeeded() {
+        hasSucceeded = true;
         failures = 0;
         warnings.reset();
     }

@@ -1,7 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Bootstrap;
-import io.github.kafkatxn.internal.client.Causes;
+import io.github.kafkatxn.internal.client.ClientCreationException;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
@@ -27,7 +27,6 @@ import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.errors.InterruptException;
-import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,7 +76,6 @@ final class Lane {
     /** Counts the threads that still run: the polling thread, the workers and the commit loops. */
     private final CountDownLatch running;
 
-    private boolean hasCreatedConsumer;
     private volatile boolean paused;
     private volatile @Nullable Input input;
 
@@ -302,31 +300,17 @@ final class Lane {
     }
 
     /**
-     * Creates a consumer. Tries again while the DNS does not know the brokers, or if the same settings have worked
-     * before.
+     * Creates a consumer. After a failure, {@link FailureBackoff} decides whether to try again.
      *
      * @throws InterruptedException if the processor stops meanwhile
      */
     <T> T createClient(Map<String, ?> properties, Supplier<T> constructor) throws InterruptedException {
         while (true) {
             try {
-                T client = Bootstrap.create(properties, constructor);
-                hasCreatedConsumer = true;
-                return client;
-            } catch (TimeoutException e) {
-                if (!backoff.waitBeforeRetry(ErrorClassifier.classify(Operation.POLL, e, Condition.NEW))) {
-                    throw new InterruptedException("the processor stops");
-                }
+                return Bootstrap.create(properties, constructor);
             } catch (KafkaException e) {
-                if (Causes.find(e, Error.class::isInstance) != null) {
-                    throw e;
-                }
-                if (hasCreatedConsumer) {
-                    backoff.waitBeforeNewClient(ErrorClassifier.classify(Operation.POLL, e, Condition.NEW));
-                } else {
-                    stop(StopReason.cannotCreate("consumer", e));
-                }
-                if (isStopping()) {
+                Throwable cause = ClientCreationException.from("consumer", e);
+                if (!backoff.waitBeforeRetry(ErrorClassifier.classify(Operation.INIT, cause, Condition.NEW))) {
                     throw new InterruptedException("the processor stops");
                 }
             }

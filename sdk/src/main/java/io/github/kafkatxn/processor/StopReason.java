@@ -72,14 +72,6 @@ public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
         return of(configuration ? Kind.CONFIGURATION : Kind.UNEXPECTED, message, error.cause());
     }
 
-    /** Creates the reason for a Kafka client whose constructor has failed. */
-    static StopReason cannotCreate(String client, Throwable thrown) {
-        String message = "Cannot create the " + client + ". Check its properties, and the classes and files that they"
-                + " name. If a plugin cannot reach another system, start again when that system works. Failure: "
-                + thrown;
-        return of(Kind.CONFIGURATION, Causes.withRoot(message, thrown), thrown);
-    }
-
     /**
      * Creates the reason for an unexpected exception.
      *

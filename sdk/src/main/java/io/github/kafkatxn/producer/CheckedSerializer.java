@@ -21,12 +21,7 @@ final class CheckedSerializer<T> implements Serializer<T> {
 
     @Override
     public void configure(Map<String, ?> configs, boolean isKey) {
-        try {
-            delegate.configure(configs, isKey);
-        } catch (IllegalStateException e) {
-            // Without the wrapper, the advice would be to correct a call at the wrong time.
-            throw new KafkaException(delegate.getClass().getName() + " cannot be configured", e);
-        }
+        delegate.configure(configs, isKey);
     }
 
     @Override

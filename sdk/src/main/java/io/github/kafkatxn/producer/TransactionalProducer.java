@@ -1,6 +1,7 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.Bootstrap;
+import io.github.kafkatxn.internal.client.ClientCreationException;
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.client.RetryClock;
 import io.github.kafkatxn.internal.wire.Deadline;
@@ -21,7 +22,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.Producer;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.PartitionInfo;
@@ -129,12 +129,8 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
                 if (e instanceof TimeoutException && pauseAfterUnknownHost(deadline)) {
                     continue;
                 }
-                // The exception only says that the client could not be created. Its cause has the reason.
-                // A plugin's exception stays wrapped, because an IllegalStateException would look like a wrong call.
-                Throwable why = Objects.requireNonNullElse(e.getCause(), e);
-                boolean unwrap = ProducerCore.isPlainKafkaException(e)
-                        && (why instanceof KafkaException || why instanceof Error);
-                return TxnResult.failure(ErrorClassifier.classify(Operation.INIT, unwrap ? why : e, Condition.NEW));
+                Throwable cause = ClientCreationException.from("producer", e);
+                return TxnResult.failure(ErrorClassifier.classify(Operation.INIT, cause, Condition.NEW));
             }
         }
     }

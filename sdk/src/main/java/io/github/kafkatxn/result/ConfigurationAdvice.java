@@ -1,5 +1,6 @@
 package io.github.kafkatxn.result;
 
+import io.github.kafkatxn.internal.client.ClientCreationException;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.errors.AuthenticationException;
@@ -101,6 +102,9 @@ final class ConfigurationAdvice {
             return "bootstrap.servers";
         } else if (cause instanceof org.apache.kafka.clients.consumer.InvalidOffsetException) {
             return "the position (seek, or commit an offset that exists), or auto.offset.reset";
+        } else if (cause instanceof ClientCreationException) {
+            return "the properties of the client or the classes and files that they name (if a plugin cannot reach"
+                    + " another system, wait until that system works)";
         } else if (cause instanceof ConfigException) {
             return "the setting named above";
         }

@@ -12,6 +12,8 @@ import io.github.kafkatxn.producer.TransactionPool;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
+import io.github.kafkatxn.result.ErrorCategory;
+import io.github.kafkatxn.result.TxnError;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -186,8 +188,12 @@ class ExtremeSettingsTest extends ProcessorContract {
 
         try (var producer =
                 TransactionalProducer.<String, String>create(settings, StringSerializer::new, Unconfigurable::new)) {
-            assertThat(producer.init().error().orElseThrow().message())
-                    .contains("cannot be configured", "Root cause: IOException: wrong password")
+            TxnError error = producer.init().error().orElseThrow();
+
+            assertThat(error.category()).isEqualTo(ErrorCategory.INVALID_CONFIGURATION);
+            assertThat(error.action()).isEqualTo(Action.STOP);
+            assertThat(error.message())
+                    .contains("Cannot create the producer", "no schema", "Root cause: IOException: wrong password")
                     .doesNotContain("wrong time");
         }
     }

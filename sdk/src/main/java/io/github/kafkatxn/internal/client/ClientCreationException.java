@@ -1,0 +1,31 @@
+package io.github.kafkatxn.internal.client;
+
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.RetriableException;
+
+/** A Kafka client cannot be created, for example without its trust store, or because one of its plugins fails. */
+public final class ClientCreationException extends InvalidConfigurationException {
+    private static final long serialVersionUID = 1L;
+
+    private ClientCreationException(String client, Throwable cause) {
+        super("Cannot create the " + client, cause);
+    }
+
+    /**
+     * {@return the exception to report after the constructor of a client has failed} An {@link Error}, an interrupt and
+     * a retriable exception keep their types, because they are not caused by a setting.
+     *
+     * @param client "producer" or "consumer"
+     * @param thrown the exception of the constructor
+     */
+    public static Throwable from(String client, RuntimeException thrown) {
+        // A constructor wraps each failure in a KafkaException, which only says that it has failed.
+        Throwable cause =
+                thrown.getClass() == KafkaException.class && thrown.getCause() != null ? thrown.getCause() : thrown;
+        return cause instanceof Error || cause instanceof InterruptException || cause instanceof RetriableException
+                ? cause
+                : new ClientCreationException(client, cause);
+    }
+}
