@@ -57,7 +57,7 @@ public final class Outbox implements AutoCloseable {
     /**
      * Adds a record to a database transaction. Never waits for Kafka. The insert has a query timeout of 10 seconds; if
      * the database does not respond, only the socket timeout of its driver ends the wait. After an exception, roll the
-     * transaction back.
+     * transaction back. The timestamp of the record is the time at which the relay sends it.
      *
      * @param connection the open transaction of the application
      * @param topic the topic to write to

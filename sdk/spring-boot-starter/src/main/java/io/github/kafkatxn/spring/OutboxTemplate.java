@@ -33,7 +33,8 @@ public final class OutboxTemplate {
      * change the same row send their records in the order of the changes.
      *
      * <p>The flush can wait for row locks. The insert has a query timeout of 10 seconds; if the database does not
-     * respond, only the socket timeout of its driver ends the wait. This method never waits for Kafka.
+     * respond, only the socket timeout of its driver ends the wait. This method never waits for Kafka. The timestamp of
+     * the record is the time at which the relay sends it.
      *
      * @param topic the topic to write to
      * @param key the key, or null

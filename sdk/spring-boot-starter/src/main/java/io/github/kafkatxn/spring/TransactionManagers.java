@@ -2,6 +2,7 @@ package io.github.kafkatxn.spring;
 
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.jdbc.internal.ManagedDataSources;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -117,9 +118,11 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
         all = search();
         tracker.created.clear();
         for (Managed each : all) {
-            if (each.dataSource instanceof AbstractRoutingDataSource) {
+            if (isRouting(each.dataSource)) {
                 LOG.warn(
-                        "JdbcTransform and the outbox use only the default target of the routing DataSource {}. If it chooses a tenant, give each tenant's database its own transaction manager, JdbcTransform and Outbox",
+                        "JdbcTransform and the relay of the outbox use only the default target of the routing DataSource {}."
+                                + " The relay never sends records that OutboxTemplate has written to another target."
+                                + " If the DataSource chooses a tenant, give each tenant's database its own transaction manager, JdbcTransform and Outbox",
                         each.dataSource.getClass().getName());
             }
             if (HAS_JPA
@@ -129,6 +132,18 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
                         "In a JdbcTransform, Hibernate uses the default tenant, because the session begins before the transform"
                                 + " can choose one. Change the rows of other tenants with SQL");
             }
+        }
+    }
+
+    private static boolean isRouting(DataSource dataSource) {
+        try {
+            return dataSource.isWrapperFor(AbstractRoutingDataSource.class);
+        } catch (SQLException | RuntimeException e) {
+            LOG.debug(
+                    "Cannot find out whether {} is a routing DataSource",
+                    dataSource.getClass().getName(),
+                    e);
+            return false;
         }
     }
 

@@ -18,6 +18,7 @@ import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.ProxyFactory;
@@ -25,6 +26,8 @@ import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
@@ -32,6 +35,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
@@ -59,6 +63,24 @@ class DataSourcesTest {
     void aWrapperThatIsThePrimaryBeanJoins(String kind) {
         DataSource wrapper = wrap(kind);
         assertBookedOnce(booksWith(wrapper, wrapper, wrapper), first);
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aRoutingDataSourceInAWrapperCausesAWarning(CapturedOutput log) {
+        AbstractRoutingDataSource tenants = new AbstractRoutingDataSource() {
+            @Override
+            protected Object determineCurrentLookupKey() {
+                return "first";
+            }
+        };
+        tenants.setTargetDataSources(Map.of("first", first, "second", second));
+        tenants.afterPropertiesSet();
+        DataSource wrapper = new LazyConnectionDataSourceProxy(tenants);
+
+        assertBookedOnce(booksWith(wrapper, wrapper, wrapper), first);
+
+        assertThat(log).contains("never sends records that OutboxTemplate has written to another target");
     }
 
     @Test
