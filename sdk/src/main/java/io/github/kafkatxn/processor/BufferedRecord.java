@@ -75,10 +75,11 @@ final class BufferedRecord {
     /** Time of the first attempt that failed because of the current outage, in {@link System#nanoTime()}. */
     long waitingSince;
 
-    /** Whether an attempt during the current outage has found that an output topic is missing. */
-    boolean missesTopic;
+    /** The output topic that an attempt during the current outage has found missing, or null. */
+    @Nullable
+    String missingTopic;
 
-    /** Time of the first such attempt, in {@link System#nanoTime()}. */
+    /** Time of the first attempt that has found that topic missing, in {@link System#nanoTime()}. */
     long waitingForTopicSince;
 
     /** When the next attempt is due, in {@link System#nanoTime()}. */

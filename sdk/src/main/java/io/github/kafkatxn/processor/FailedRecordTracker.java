@@ -316,9 +316,9 @@ final class FailedRecordTracker {
         boolean first = record.outageAttempts == 1;
         boolean missingTopic = cause instanceof MissingTopicException;
         record.waitingSince = first ? now : record.waitingSince;
-        record.missesTopic &= !first;
-        if (missingTopic && !record.missesTopic) {
-            record.missesTopic = true;
+        record.missingTopic = first ? null : record.missingTopic;
+        if (cause instanceof MissingTopicException missing && isNewWait(record.missingTopic, missing.topic)) {
+            record.missingTopic = missing.topic;
             record.waitingForTopicSince = now;
         }
         boolean givesUp = Duration.ofNanos(now - record.waitingSince).compareTo(settings.giveUpAfter) > 0;
@@ -338,6 +338,11 @@ final class FailedRecordTracker {
         }
         Duration delay = growing(FIRST_OUTAGE_RETRY, 2, record.outageAttempts - 1, LONGEST_OUTAGE_RETRY);
         retryLater(record, delay, true);
+    }
+
+    /** {@return whether the wait for a missing topic begins now} The wait for an earlier topic must have succeeded. */
+    private boolean isNewWait(@Nullable String earlier, String topic) {
+        return earlier == null || (!earlier.equals(topic) && lane.outputTopics.exists(earlier));
     }
 
     /** Logs an outage when it begins or its SQL state changes, and repeats the warning with the current exception. */

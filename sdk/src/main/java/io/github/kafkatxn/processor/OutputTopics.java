@@ -57,8 +57,11 @@ final class OutputTopics implements AutoCloseable {
     static final class MissingTopicException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
+        final String topic;
+
         MissingTopicException(String topic, @Nullable Throwable cause) {
             super("The output topic " + topic + " does not exist. Create it, or correct the name", cause);
+            this.topic = topic;
         }
     }
 
@@ -89,7 +92,12 @@ final class OutputTopics implements AutoCloseable {
 
     /** {@return whether the topic exists and the producer chooses its partitions} */
     boolean producerPartitions(String topic) {
-        return partitioner == null && existing.containsKey(topic);
+        return partitioner == null && exists(topic);
+    }
+
+    /** {@return whether the topic existed at the last check} */
+    boolean exists(String topic) {
+        return existing.containsKey(topic);
     }
 
     /**
@@ -164,7 +172,7 @@ final class OutputTopics implements AutoCloseable {
     private List<PartitionInfo> partitions(String topic) {
         // The first call of partitionsFor waits for max.block.ms, because the brokers may create the topic. Later calls
         // first ask the admin client, which answers immediately.
-        if (!existing.containsKey(topic) && !missing.add(topic)) {
+        if (!exists(topic) && !missing.add(topic)) {
             requireExists(topic, null);
         }
         TxnResult<List<PartitionInfo>> partitions = lane.partitionsFor(topic);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.Topic;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -25,20 +26,24 @@ class MissingTopicsTest {
         }
 
         @Test
-        void anEarlierOutageDoesNotShortenTheWaitForAnOutputTopic() throws InterruptedException {
+        void earlierWaitsDoNotShortenTheWaitForAnOutputTopic() throws InterruptedException {
             Topics topics = topicsWithout(Missing.OUTPUT);
+            Topic<String, String> audit = strings(unique("audit"));
             AtomicBoolean outage = new AtomicBoolean(true);
             AtomicInteger attemptsAfterOutage = new AtomicInteger();
             ProcessorEvents events = new ProcessorEvents();
             feed(topics, 0, 1);
             Processor processor = start(withDefaults(topics).listener(events).on(topics.input(), (record, outputs) -> {
+                outputs.send(audit, record.key(), record.value());
                 if (outage.get()) {
                     throw new OutageException("the service is unavailable");
                 }
                 attemptsAfterOutage.incrementAndGet();
                 topics.copy().transform(record, outputs);
             }));
-            eventually("the outage").until(() -> !events.outages().isEmpty());
+            eventually("the wait for the first topic")
+                    .until(() -> !events.outages().isEmpty());
+            probe().createTopic(audit.name(), 1);
             takeTime(Duration.ofMinutes(1));
 
             outage.set(false);
