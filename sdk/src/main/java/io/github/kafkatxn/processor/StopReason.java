@@ -80,7 +80,7 @@ public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
     static StopReason unexpected(String where, Throwable thrown) {
         // If a client cannot be created, only the cause of its exception says why.
         Throwable cause = thrown instanceof KafkaException && thrown.getCause() != null ? thrown.getCause() : thrown;
-        String message = Causes.withRoot("Unexpected exception in " + where + ": " + cause, cause);
+        String message = Causes.withAll("Unexpected exception in " + where + ": " + cause, cause);
         try {
             TxnError error = ErrorClassifier.classify(Operation.INIT, cause, Condition.NEW);
             return error.category() == ErrorCategory.INVALID_CONFIGURATION

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.producer;
 
+import io.github.kafkatxn.internal.client.ClientCreationException;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
@@ -49,6 +50,7 @@ final class BatchQueue {
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final String servers;
     private final AtomicInteger connected = new AtomicInteger();
+    private boolean hasConnected;
     private @Nullable TxnError connectFailure;
 
     /**
@@ -182,6 +184,7 @@ final class BatchQueue {
         boolean hadFailed;
         synchronized (this) {
             connected.incrementAndGet();
+            hasConnected = true;
             hadFailed = connectFailure != null;
             connectFailure = null;
         }
@@ -204,7 +207,9 @@ final class BatchQueue {
             first = connectFailure == null && !isStopped();
             connectFailure = error;
             all().forEach(batch -> batch.failed(error));
-            if (connected.get() == 0 && error.action() == Action.STOP) {
+            // If the same settings have worked before, the cause is probably temporary, such as a replaced key store.
+            boolean temporary = hasConnected && error.cause() instanceof ClientCreationException;
+            if (connected.get() == 0 && error.action() == Action.STOP && !temporary) {
                 all().forEach(batch -> batch.reject(error));
             }
         }

@@ -103,7 +103,7 @@ final class ConfigurationAdvice {
         } else if (cause instanceof org.apache.kafka.clients.consumer.InvalidOffsetException) {
             return "the position (seek, or commit an offset that exists), or auto.offset.reset";
         } else if (cause instanceof ClientCreationException) {
-            return "the properties of the client or the classes and files that they name (if a plugin cannot reach"
+            return "the properties of the client, the files that they name, or the class path (if a plugin cannot reach"
                     + " another system, wait until that system works)";
         } else if (cause instanceof ConfigException) {
             return "the setting named above";

@@ -25,10 +25,7 @@ final class ErrorText {
         describe(text, cause);
         if (operation == Operation.INIT) {
             // The constructor of the client wraps a reason such as a wrong password several times.
-            Causes.of(cause)
-                    .skip(2)
-                    .reduce((outer, inner) -> inner)
-                    .ifPresent(root -> sentence(text.append(" Root cause: "), root));
+            Causes.missingFrom(text, cause).forEach(inner -> sentence(text.append(" Caused by "), inner));
         }
         if (inDoubt) {
             text.append(" The transaction may be committed.");

@@ -41,6 +41,9 @@ class ProcessorBuilderTest {
                         "needs deadLetterTopic"),
                 Arguments.of(builder(servers).consumerProperty("request.timeout.ms", 0), "at least 1"),
                 Arguments.of(
+                        builder(servers).producerProperty("request.timeout.ms", Integer.MAX_VALUE),
+                        "linger.ms plus request.timeout.ms"),
+                Arguments.of(
                         shareBuilder()
                                 .consumerProperty("fetch.max.wait.ms", 15_000)
                                 .consumerProperty("request.timeout.ms", 15_000),

@@ -8,6 +8,7 @@ import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionListener;
 import io.github.kafkatxn.producer.TransactionPool;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
@@ -23,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
@@ -51,6 +53,7 @@ class ExtremeSettingsTest extends ProcessorContract {
         "interceptor.classes, no.such.Interceptor, no.such.Interceptor",
         "interceptor.classes, org.apache.kafka.clients.producer.ProducerInterceptor, ProducerInterceptor",
         "interceptor.classes, java.lang.String, java.lang.String",
+        "interceptor.classes, io.github.kafkatxn.contract.ExtremeSettingsTest$WithoutLibrary, class path",
         "security.protocol, SSL, no-such-truststore"
     })
     void aProducerThatCannotBeCreatedStopsTheStart(String property, String value, String named) {
@@ -85,6 +88,36 @@ class ExtremeSettingsTest extends ProcessorContract {
 
         assertCopied(topics);
         assertThat(failNext).isFalse();
+    }
+
+    @Test
+    void aRunningPoolTriesAgainIfItCannotCreateAProducer() {
+        String out = topic("out", 1);
+        AtomicBoolean failNext = new AtomicBoolean();
+        AtomicReference<String> id = new AtomicReference<>();
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers(bootstrapServers())
+                .transactionalId(unique("pool"))
+                .property("interceptor.classes", FailingOnce.class.getName())
+                .property(FailingOnce.FAIL_NEXT, failNext)
+                .listener(new TransactionListener() {
+                    @Override
+                    public void onBegin(String transactionalId) {
+                        id.set(transactionalId);
+                    }
+                })
+                .build();
+
+        try (var pool =
+                TransactionPool.<String, String>start(settings, 1, StringSerializer::new, StringSerializer::new)) {
+            pool.run(Duration.ofMinutes(1), batch -> batch.send(new ProducerRecord<>(out, "a")));
+            failNext.set(true);
+            fence(Objects.requireNonNull(id.get()));
+
+            assertThat(pool.run(Duration.ofMinutes(1), batch -> batch.send(new ProducerRecord<>(out, "b"))))
+                    .isInstanceOf(BatchResult.Committed.class);
+            assertThat(failNext).isFalse();
+        }
     }
 
     /** Fails like an interceptor that cannot reach another system at the moment. */
@@ -159,7 +192,7 @@ class ExtremeSettingsTest extends ProcessorContract {
     }
 
     /** Fails like an interceptor whose library is not on the class path. */
-    public static final class MissingJar implements ProducerInterceptor<byte[], byte[]> {
+    public static class MissingJar implements ProducerInterceptor<byte[], byte[]> {
         @Override
         public void configure(Map<String, ?> configs) {}
 
@@ -172,8 +205,16 @@ class ExtremeSettingsTest extends ProcessorContract {
         public void close() {}
     }
 
+    /** Needs the missing library already at the start. */
+    public static final class WithoutLibrary extends MissingJar {
+        @Override
+        public void configure(Map<String, ?> configs) {
+            throw new NoClassDefFoundError("tracing/Tracer");
+        }
+    }
+
     @Test
-    void initNamesTheRootCauseIfASerializerCannotBeConfigured() {
+    void initNamesAllCausesIfASerializerCannotBeConfigured() {
         class Unconfigurable extends StringSerializer {
             @Override
             public void configure(Map<String, ?> configs, boolean isKey) {
@@ -193,7 +234,7 @@ class ExtremeSettingsTest extends ProcessorContract {
             assertThat(error.category()).isEqualTo(ErrorCategory.INVALID_CONFIGURATION);
             assertThat(error.action()).isEqualTo(Action.STOP);
             assertThat(error.message())
-                    .contains("Cannot create the producer", "no schema", "Root cause: IOException: wrong password")
+                    .contains("Cannot create the producer", "no schema", "registry", "IOException: wrong password")
                     .doesNotContain("wrong time");
         }
     }

@@ -66,7 +66,8 @@ class LaneErrorsTest extends ProcessorContract {
         Processor processor = start(builder(topics, place));
         StopReason reason = awaitStop(processor);
 
-        assertThat(reason.kind()).isEqualTo(Kind.UNEXPECTED);
+        boolean inPluginOfClient = place == Place.CONSUMER || place == Place.PRODUCER;
+        assertThat(reason.kind()).isEqualTo(inPluginOfClient ? Kind.CONFIGURATION : Kind.UNEXPECTED);
         assertThat(reason.cause())
                 .hasValueSatisfying(cause -> assertThat(rootOf(cause)).hasMessageContaining("cannot be initialised"));
         assertThat(processor.stopReason()).hasValue(reason);

@@ -1,8 +1,11 @@
 package io.github.kafkatxn.internal.client;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +32,31 @@ public final class Causes {
         return root == thrown || text.contains(Objects.requireNonNullElse(root.getMessage(), root.toString()))
                 ? text
                 : text + "; root cause: " + root;
+    }
+
+    /**
+     * {@return the causes of an exception whose messages a text does not contain yet} If a client cannot be created, a
+     * cause in the middle of the chain names the file or the password.
+     */
+    public static List<Throwable> missingFrom(CharSequence text, Throwable thrown) {
+        StringBuilder known = new StringBuilder(text);
+        List<Throwable> missing = new ArrayList<>();
+        for (Throwable cause : of(thrown).skip(1).toList()) {
+            if (known.indexOf(Objects.requireNonNullElse(
+                            cause.getMessage(), cause.getClass().getSimpleName()))
+                    < 0) {
+                missing.add(cause);
+                known.append(cause);
+            }
+        }
+        return missing;
+    }
+
+    /** {@return a text about an exception, followed by all causes that it does not contain yet} */
+    public static String withAll(String text, Throwable thrown) {
+        return missingFrom(text, thrown).stream()
+                .map(cause -> "; caused by " + cause)
+                .collect(Collectors.joining("", text, ""));
     }
 
     /** {@return whether the exception has one of these classes, or a subclass} For libraries that may be absent. */

@@ -14,8 +14,8 @@ public final class ClientCreationException extends InvalidConfigurationException
     }
 
     /**
-     * {@return the exception to report after the constructor of a client has failed} An {@link Error}, an interrupt and
-     * a retriable exception keep their types, because they are not caused by a setting.
+     * {@return the exception to report after the constructor of a client has failed} An interrupt, a retriable
+     * exception and an error such as {@link OutOfMemoryError} keep their types, because no setting causes them.
      *
      * @param client "producer" or "consumer"
      * @param thrown the exception of the constructor
@@ -24,7 +24,8 @@ public final class ClientCreationException extends InvalidConfigurationException
         // A constructor wraps each failure in a KafkaException, which only says that it has failed.
         Throwable cause =
                 thrown.getClass() == KafkaException.class && thrown.getCause() != null ? thrown.getCause() : thrown;
-        return cause instanceof Error || cause instanceof InterruptException || cause instanceof RetriableException
+        boolean isFailureOfJvm = cause instanceof Error && !(cause instanceof LinkageError);
+        return isFailureOfJvm || cause instanceof InterruptException || cause instanceof RetriableException
                 ? cause
                 : new ClientCreationException(client, cause);
     }

@@ -85,7 +85,7 @@ public final class Preflight {
             return List.of(new PreflightProblem(
                     e instanceof RetriableException ? Severity.WARNING : Severity.ERROR,
                     CLUSTER_NOT_CHECKED + adminProperties.get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG) + ": "
-                            + Causes.withRoot(
+                            + Causes.withAll(
                                     Objects.requireNonNullElse(e.getCause(), e).toString(), e)));
         }
     }
