@@ -104,9 +104,10 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
      * <p>If a broker answers with {@code UNKNOWN_SERVER_ERROR}, this call tries again with a new client, since that
      * error is often temporary.
      *
-     * @return this producer, ready for {@link #beginTransaction()}. {@code RETRY_CALL} if no answer came in time.
-     *     {@code RECREATE} if another producer with the same transactional id has fenced this one, or after a temporary
-     *     error of a broker. {@code STOP} after every other failure, because a new producer would fail in the same way
+     * @return this producer, ready for {@link #beginTransaction()}. {@code RETRY_CALL} if no answer came in time, or
+     *     after a retriable exception. {@code RECREATE} if another producer with the same transactional id has fenced
+     *     this one, or after a temporary error of a broker. {@code STOP} after every other failure, because a new
+     *     producer would fail in the same way
      */
     public TxnResult<TransactionalProducer<K, V>> init() {
         if (closed) {

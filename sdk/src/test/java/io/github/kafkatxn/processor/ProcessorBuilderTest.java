@@ -42,7 +42,7 @@ class ProcessorBuilderTest {
                 Arguments.of(builder(servers).consumerProperty("request.timeout.ms", 0), "at least 1"),
                 Arguments.of(
                         builder(servers).producerProperty("request.timeout.ms", Integer.MAX_VALUE),
-                        "linger.ms plus request.timeout.ms"),
+                        "plus request.timeout.ms=2147483647"),
                 Arguments.of(
                         shareBuilder()
                                 .consumerProperty("fetch.max.wait.ms", 15_000)

@@ -54,7 +54,7 @@ class ExtremeSettingsTest extends ProcessorContract {
         "interceptor.classes, org.apache.kafka.clients.producer.ProducerInterceptor, ProducerInterceptor",
         "interceptor.classes, java.lang.String, java.lang.String",
         "interceptor.classes, io.github.kafkatxn.contract.ExtremeSettingsTest$WithoutLibrary, class path",
-        "security.protocol, SSL, no-such-truststore"
+        "security.protocol, SSL, NoSuchFileException: no-such-truststore"
     })
     void aProducerThatCannotBeCreatedStopsTheStart(String property, String value, String named) {
         Topics topics = topics(1);

@@ -35,18 +35,17 @@ public final class Causes {
     }
 
     /**
-     * {@return the causes of an exception whose messages a text does not contain yet} If a client cannot be created, a
-     * cause in the middle of the chain names the file or the password.
+     * {@return the causes of an exception whose class or message a text does not contain yet} If a client cannot be
+     * created, a cause in the middle of the chain names the file or the password.
      */
     public static List<Throwable> missingFrom(CharSequence text, Throwable thrown) {
-        StringBuilder known = new StringBuilder(text);
+        String known = text.toString();
         List<Throwable> missing = new ArrayList<>();
         for (Throwable cause : of(thrown).skip(1).toList()) {
-            if (known.indexOf(Objects.requireNonNullElse(
-                            cause.getMessage(), cause.getClass().getSimpleName()))
-                    < 0) {
+            String message = Objects.requireNonNullElse(cause.getMessage(), "").strip();
+            if (!known.contains(cause.getClass().getSimpleName()) || !known.contains(message)) {
                 missing.add(cause);
-                known.append(cause);
+                known += cause;
             }
         }
         return missing;

@@ -32,8 +32,8 @@ public final class Timeouts {
         // Without a value, the delivery timeout is 7.5 s, and grows if a processor doubles the transaction timeout.
         if (linger + request > 7_500 && !given.containsKey(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG)) {
             if (linger + request > Integer.MAX_VALUE) {
-                throw new IllegalArgumentException("linger.ms plus request.timeout.ms must be at most "
-                        + Integer.MAX_VALUE + " ms. Without a value, request.timeout.ms is at least linger.ms");
+                throw new IllegalArgumentException("linger.ms=" + linger + " plus request.timeout.ms=" + request
+                        + " must be at most " + Integer.MAX_VALUE + " ms");
             }
             long withRetry = Math.min(30_000, 2 * request);
             delivery = Math.max(linger + request, withRetry);
