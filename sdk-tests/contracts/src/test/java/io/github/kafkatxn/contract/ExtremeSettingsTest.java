@@ -16,7 +16,6 @@ import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.TxnError;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -29,6 +28,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.metrics.JmxReporter;
@@ -218,8 +218,8 @@ class ExtremeSettingsTest extends ProcessorContract {
         class Unconfigurable extends StringSerializer {
             @Override
             public void configure(Map<String, ?> configs, boolean isKey) {
-                throw new IllegalStateException(
-                        "no schema", new UncheckedIOException("registry", new IOException("wrong password")));
+                throw new KafkaException(
+                        "no schema", new IllegalStateException("registry", new IOException("wrong password")));
             }
         }
         ProducerSettings settings = ProducerSettings.builder()

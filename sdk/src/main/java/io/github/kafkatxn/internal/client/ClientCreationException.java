@@ -21,12 +21,12 @@ public final class ClientCreationException extends InvalidConfigurationException
      * @param thrown the exception of the constructor
      */
     public static Throwable from(String client, RuntimeException thrown) {
-        // A constructor wraps each failure in a KafkaException, which only says that it has failed.
+        // A constructor wraps each failure in a KafkaException, which hides its type.
         Throwable cause =
                 thrown.getClass() == KafkaException.class && thrown.getCause() != null ? thrown.getCause() : thrown;
         boolean isFailureOfJvm = cause instanceof Error && !(cause instanceof LinkageError);
         return isFailureOfJvm || cause instanceof InterruptException || cause instanceof RetriableException
                 ? cause
-                : new ClientCreationException(client, cause);
+                : new ClientCreationException(client, thrown);
     }
 }
