@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Bootstrap;
+import io.github.kafkatxn.internal.client.ClientCreationException;
 import io.github.kafkatxn.internal.client.Leaders;
 import java.time.Duration;
 import java.util.Collection;
@@ -208,7 +209,11 @@ final class AdminQueries implements AutoCloseable {
         Admin current = admin;
         if (current == null) {
             Map<String, Object> properties = settings.adminProperties(settings.name + "/admin", LIMIT);
-            current = Bootstrap.create(properties, () -> Admin.create(properties));
+            try {
+                current = Bootstrap.create(properties, () -> Admin.create(properties));
+            } catch (KafkaException e) {
+                throw ClientCreationException.from("admin client", e) instanceof KafkaException failure ? failure : e;
+            }
             admin = current;
             if (closed) {
                 current.close(Duration.ZERO);

@@ -62,12 +62,15 @@ final class FailureBackoff {
         }
         Duration pause = next();
         if (failingFor().compareTo(lane.settings.giveUpAfter) > 0) {
+            String suspect = error.cause() instanceof ClientCreationException
+                    ? "the plugins of the client and the files that its properties name"
+                    : "the brokers";
             lane.stop(StopReason.of(
                     Kind.GAVE_UP,
                     "The processor could not start or commit for longer than giveUpAfter=" + lane.settings.giveUpAfter
                             + ": "
                             + StopReason.withoutPeriod(error.description())
-                            + ". Check the brokers, then start the processor again",
+                            + ". Check " + suspect + ", then start the processor again",
                     error.cause()));
             return Duration.ZERO;
         }

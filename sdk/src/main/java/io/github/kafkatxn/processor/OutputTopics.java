@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.producer.Partitioner;
 import org.apache.kafka.common.Cluster;
@@ -40,6 +41,7 @@ final class OutputTopics implements AutoCloseable {
     /** The number of partitions of each topic, as known to the producer that has last sent to it. */
     private final Map<String, Integer> lastPartitionCounts = new ConcurrentHashMap<>();
 
+    private final AtomicBoolean closed = new AtomicBoolean();
     private final AtomicInteger partitionChanges = new AtomicInteger();
     /** The cached metadata of each topic for the partitioner; guarded by the partitioner. */
     private final Map<String, Cluster> clusters = new HashMap<>();
@@ -239,6 +241,8 @@ final class OutputTopics implements AutoCloseable {
 
     @Override
     public void close() {
-        Utils.closeQuietly(partitioner, "partitioner");
+        if (closed.compareAndSet(false, true)) {
+            Utils.closeQuietly(partitioner, "partitioner");
+        }
     }
 }

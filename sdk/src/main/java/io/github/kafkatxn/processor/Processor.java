@@ -264,7 +264,11 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     @Override
     public final void close() {
         stop();
-        if (!started.get() || lanes.stream().anyMatch(Lane::isCurrentThread)) {
+        if (!started.get()) {
+            lanes.forEach(lane -> lane.outputTopics.close());
+            return;
+        }
+        if (lanes.stream().anyMatch(Lane::isCurrentThread)) {
             return;
         }
         try {

@@ -3,6 +3,7 @@ package io.github.kafkatxn.contract;
 import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.StopReason;
@@ -28,6 +29,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RoundRobinPartitioner;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
@@ -156,6 +158,62 @@ class ExtremeSettingsTest extends ProcessorContract {
                 .until(() -> consumers.get() > 2 || processor.stopReason().isPresent());
 
         assertThat(processor.stopReason()).isEmpty();
+    }
+
+    @Test
+    void anAdminClientThatCannotBeCreatedStopsTheStart() {
+        Topics topics = topics(1);
+
+        StopReason reason = awaitStop(start(withDefaults(topics)
+                .consumerProperty("metric.reporters", NeedsGroupId.class.getName())
+                .giveUpAfter(Duration.ofSeconds(20))
+                .on(topics.input(), topics.copy())));
+
+        assertThat(reason.kind()).isEqualTo(StopReason.Kind.CONFIGURATION);
+        assertThat(reason.message()).contains("Cannot create the admin client", "no group id");
+    }
+
+    /** Works only in a consumer. */
+    public static final class NeedsGroupId extends JmxReporter {
+        @Override
+        public void configure(Map<String, ?> configs) {
+            Objects.requireNonNull(configs.get("group.id"), "no group id");
+        }
+    }
+
+    @Test
+    void aProcessorThatWasNeverStartedClosesEachPartitionerOnce() {
+        Topics topics = topics(1);
+        AtomicInteger open = new AtomicInteger();
+        Processor processor = withDefaults(topics)
+                .lanes(2)
+                .producerProperty("partitioner.class", CountedPartitioner.class.getName())
+                .producerProperty(CountedPartitioner.OPEN, open)
+                .on(topics.input(), topics.copy())
+                .build();
+
+        processor.close();
+        processor.close();
+
+        assertThat(open).hasValue(0);
+    }
+
+    /** Counts its open instances. */
+    public static final class CountedPartitioner extends RoundRobinPartitioner {
+        static final String OPEN = "test.open";
+
+        private AtomicInteger open = new AtomicInteger();
+
+        @Override
+        public void configure(Map<String, ?> configs) {
+            open = (AtomicInteger) Objects.requireNonNull(configs.get(OPEN));
+            open.incrementAndGet();
+        }
+
+        @Override
+        public void close() {
+            open.decrementAndGet();
+        }
     }
 
     /** Counts the consumers, and fails in the second one. */

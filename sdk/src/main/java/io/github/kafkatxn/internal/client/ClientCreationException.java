@@ -17,7 +17,7 @@ public final class ClientCreationException extends InvalidConfigurationException
      * {@return the exception to report after the constructor of a client has failed} An interrupt, a retriable
      * exception and an error such as {@link OutOfMemoryError} keep their types, because no setting causes them.
      *
-     * @param client "producer" or "consumer"
+     * @param client the kind of client, such as "producer"
      * @param thrown the exception of the constructor
      */
     public static Throwable from(String client, RuntimeException thrown) {
