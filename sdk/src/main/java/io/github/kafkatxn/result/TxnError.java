@@ -10,9 +10,9 @@ import org.apache.kafka.common.TopicPartition;
  * @param operation the call or step that failed
  * @param category the category of KIP-1050
  * @param action the next step of the caller
- * @param cause the exception of the Kafka client or of the application. If a client cannot be created, it is usually an
- *     {@code InvalidConfigurationException} that wraps this exception. If a later abort fails, its exception is a
- *     suppressed exception of this one
+ * @param cause the exception of the Kafka client or of the application. If a client cannot be created, the cause is
+ *     usually an {@code InvalidConfigurationException} that wraps the client's exception. If a later abort fails, its
+ *     exception is added to the cause as a suppressed exception
  * @param partitions the exception of each partition, if the call reports single partitions; otherwise empty
  * @param inDoubt whether the transaction may have been committed. To find out, repeat the commit if the action is
  *     {@link Action#RETRY_CALL}. Otherwise create a new producer with the same transactional id and read the committed
