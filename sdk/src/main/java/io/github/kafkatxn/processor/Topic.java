@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param <V> value type
  */
 public final class Topic<K, V> {
-    private static final Pattern VALID_NAME = Pattern.compile("[\\w.-]{1,249}");
+    private static final Pattern VALID_NAME = Pattern.compile("(?!\\.{1,2}$)[\\w.-]{1,249}");
 
     private final String name;
     private final Supplier<? extends Serde<K>> keySerde;
@@ -89,8 +89,8 @@ public final class Topic<K, V> {
 
     static void requireValidName(String what, String name) {
         if (!VALID_NAME.matcher(name).matches()) {
-            throw new IllegalArgumentException(
-                    what + "='" + name + "' must consist of 1 to 249 letters, digits, '.', '_' and '-'");
+            throw new IllegalArgumentException(what + "='" + name
+                    + "' must consist of 1 to 249 letters, digits, '.', '_' and '-', and must not be '.' or '..'");
         }
     }
 }

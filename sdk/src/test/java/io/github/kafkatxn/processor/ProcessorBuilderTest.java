@@ -169,6 +169,7 @@ class ProcessorBuilderTest {
     void aTopicRejectsANameThatKafkaDoesNotAllow() {
         assertThatThrownBy(() -> Topic.of("out ", Serdes::String, Serdes::String))
                 .hasMessageContaining("'out '");
+        assertThatThrownBy(() -> Topic.of("..", Serdes::String, Serdes::String)).hasMessageContaining("topic='..'");
     }
 
     @Test
