@@ -112,14 +112,14 @@ class OnPostgresTest extends DatabaseContract {
         shop.assertPaid("a", "b", "c");
     }
 
-    @Test
-    void anIgnoredErrorBlamesOnlyItsRecord() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"SELECT 1 / 0", "SELECT to_tsquery('shoes &')"})
+    void anIgnoredErrorBlamesOnlyItsRecord(String failing) throws Exception {
         shop.order("a", "ignores", "b");
         shop.start((connection, order, outputs) -> {
             shop.pay(connection, order, outputs);
             if (order.value().equals("ignores")) {
-                assertThatThrownBy(() -> shop.execute(connection, "SELECT 1 / 0"))
-                        .isInstanceOf(SQLException.class);
+                assertThatThrownBy(() -> shop.execute(connection, failing)).isInstanceOf(SQLException.class);
             }
         });
         shop.assertPaid("a", "b");

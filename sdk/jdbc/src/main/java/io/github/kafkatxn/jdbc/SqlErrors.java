@@ -27,7 +27,10 @@ final class SqlErrors {
 
     /** {@return whether a table, a schema or a permission is missing} */
     static boolean isMissingTable(Throwable thrown) {
-        return hasState(thrown, "42", "3F") && sqlCauses(thrown).noneMatch(SqlFailures::isUnavailable);
+        // The driver adds an ignored error of the application as a cause.
+        return !isAfterIgnoredError(thrown)
+                && hasState(thrown, "42", "3F")
+                && sqlCauses(thrown).noneMatch(SqlFailures::isUnavailable);
     }
 
     /** {@return whether PostgreSQL rejects a statement because an earlier statement of the transaction has failed} */
