@@ -64,7 +64,7 @@ final class FailureBackoff {
         if (failingFor().compareTo(lane.settings.giveUpAfter) > 0) {
             String suspect = error.cause() instanceof ClientCreationException
                     ? "the plugins of the client and the files that its properties name"
-                    : "the brokers";
+                    : "the brokers and any other system that this error names";
             lane.stop(StopReason.of(
                     Kind.GAVE_UP,
                     "The processor could not start or commit for longer than giveUpAfter=" + lane.settings.giveUpAfter

@@ -18,6 +18,7 @@ import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.TxnError;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -27,13 +28,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import javax.security.auth.login.AppConfigurationEntry;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RoundRobinPartitioner;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.metrics.JmxReporter;
+import org.apache.kafka.common.security.authenticator.AbstractLogin.DefaultLoginCallbackHandler;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -294,6 +299,32 @@ class ExtremeSettingsTest extends ProcessorContract {
             assertThat(error.message())
                     .contains("Cannot create the producer", "no schema", "registry", "IOException: wrong password")
                     .doesNotContain("wrong time");
+        }
+    }
+
+    /** The client wraps the exception of a SASL plugin several times. */
+    @Test
+    void initCanBeRepeatedAfterARetriableExceptionOfALoginPlugin() {
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers(bootstrapServers())
+                .transactionalId(unique("producer"))
+                .property("security.protocol", "SASL_PLAINTEXT")
+                .property("sasl.mechanism", "PLAIN")
+                .property("sasl.jaas.config", PlainLoginModule.class.getName() + " required;")
+                .property("sasl.login.callback.handler.class", UnavailableSecrets.class.getName())
+                .build();
+
+        try (var producer =
+                TransactionalProducer.<String, String>create(settings, StringSerializer::new, StringSerializer::new)) {
+            assertThat(producer.init().error().orElseThrow().action()).isEqualTo(Action.RETRY_CALL);
+        }
+    }
+
+    /** Fails like a plugin that cannot fetch its password at the moment. */
+    public static final class UnavailableSecrets extends DefaultLoginCallbackHandler {
+        @Override
+        public void configure(Map<String, ?> configs, String mechanism, List<AppConfigurationEntry> entries) {
+            throw new TimeoutException("the secret store is unavailable");
         }
     }
 

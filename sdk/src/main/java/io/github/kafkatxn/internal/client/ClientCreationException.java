@@ -21,9 +21,11 @@ public final class ClientCreationException extends InvalidConfigurationException
      * @param thrown the exception of the constructor
      */
     public static Throwable from(String client, RuntimeException thrown) {
-        // A constructor wraps each failure in a KafkaException, which hides its type.
-        Throwable cause =
-                thrown.getClass() == KafkaException.class && thrown.getCause() != null ? thrown.getCause() : thrown;
+        // A constructor wraps each failure in one or more KafkaExceptions, which hide its type.
+        Throwable cause = Causes.of(thrown)
+                .filter(each -> each.getClass() != KafkaException.class)
+                .findFirst()
+                .orElse(thrown);
         boolean isFailureOfJvm = cause instanceof Error && !(cause instanceof LinkageError);
         return isFailureOfJvm || cause instanceof InterruptException || cause instanceof RetriableException
                 ? cause
