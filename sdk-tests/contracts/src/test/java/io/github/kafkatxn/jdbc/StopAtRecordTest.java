@@ -57,6 +57,20 @@ class StopAtRecordTest {
     }
 
     @Test
+    void aGroupIdThatDoesNotFitIntoTheTablesStopsTheProcessor(ReferenceCluster kafka) throws Exception {
+        try (Shop shop = new Shop(kafka.bootstrapServers(), "jdbc:h2:mem:long")) {
+            shop.order("a");
+            Processor processor = shop.start(ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g".repeat(256))
+                    .deadLetterTopic(shop.deadLetters.name())
+                    .on(shop.orders, JdbcTransform.of(shop.database, shop::pay)));
+
+            assertThat(processor.awaitStop(Shop.TIMEOUT).orElseThrow().toString())
+                    .startsWith("CONFIGURATION: ")
+                    .contains("The group id has 256 characters", "at most 255");
+        }
+    }
+
+    @Test
     void aSlowStatementIsNoOutageOfEarlierRecords(ReferenceCluster kafka) throws Exception {
         AtomicInteger outages = new AtomicInteger();
         try (Shop shop = new Shop(kafka.bootstrapServers(), "jdbc:h2:mem:slow")) {

@@ -17,7 +17,17 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
     private static final Logger LOG = LoggerFactory.getLogger(JdbcTransform.class);
     private static final String WHERE = " WHERE group_id = ? AND topic_id = ? AND partition_id = ?";
 
+    /** The size of the column group_id. */
+    private static final int MAX_GROUP_LENGTH = 255;
+
     private record Position(long offset, long lockId) {}
+
+    PartitionRows {
+        if (group.length() > MAX_GROUP_LENGTH) {
+            throw new ConfigException("The group id has " + group.length() + " characters. With a JdbcTransform, it"
+                    + " must have at most " + MAX_GROUP_LENGTH);
+        }
+    }
 
     PartitionRows(String group, TopicIdPartition id) {
         this(group, id.topicId().toString(), id.partition(), id.topic());
