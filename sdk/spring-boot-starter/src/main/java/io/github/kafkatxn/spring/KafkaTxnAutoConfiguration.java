@@ -107,6 +107,7 @@ public final class KafkaTxnAutoConfiguration {
             Instrumentation instrumentation,
             Environment environment) {
         KafkaTxnProperties.Pool pool = properties.pool();
+        KafkaTxnProperties.requireResolved("kafka-txn.pool.transactional-id", pool.transactionalId());
         String id = pool.transactionalId() != null
                 ? pool.transactionalId()
                 : environment.getProperty("spring.application.name");

@@ -74,4 +74,12 @@ public record KafkaTxnProperties(
             throw new IllegalArgumentException(prefix + ": " + e.getMessage(), e);
         }
     }
+
+    /** Spring Boot keeps the text of a placeholder without a value. As a group id, it would start a new group. */
+    static void requireResolved(String name, @Nullable String value) {
+        if (value != null && value.contains("${")) {
+            throw new IllegalArgumentException(
+                    name + "=" + value + " contains a placeholder without a value. Set that variable or property");
+        }
+    }
 }

@@ -71,8 +71,8 @@ public record ProcessorProperties(
         @DefaultValue Map<String, String> producerProperties) {
 
     void applyTo(ProcessorBuilder<?> builder) {
-        requireResolved("group-id", groupId);
-        requireResolved("instance", instance);
+        KafkaTxnProperties.requireResolved("group-id", groupId);
+        KafkaTxnProperties.requireResolved("instance", instance);
         PropertyMapper map = PropertyMapper.get();
         map.from(deadLetterTopic).to(builder::deadLetterTopic);
         map.from(instance).to(builder::instance);
@@ -104,13 +104,5 @@ public record ProcessorProperties(
         clientProperties.forEach(builder::clientProperty);
         consumerProperties.forEach(builder::consumerProperty);
         producerProperties.forEach(builder::producerProperty);
-    }
-
-    /** Spring Boot keeps the text of a placeholder without a value. As a group id, it would start a new group. */
-    private static void requireResolved(String name, @Nullable String value) {
-        if (value != null && value.contains("${")) {
-            throw new IllegalArgumentException(
-                    name + "=" + value + " contains a placeholder without a value. Set that variable or property");
-        }
     }
 }

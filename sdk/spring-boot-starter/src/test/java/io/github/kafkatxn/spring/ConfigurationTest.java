@@ -126,20 +126,17 @@ class ConfigurationTest {
         assertFails(application, "have group-id=shop and instance=pod-0");
     }
 
-    @Test
-    void aWrongPropertyOfThePoolNamesThePool() {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            producers=0             | kafka-txn.pool: producers=0
+            transactional-id=       | set kafka-txn.pool.transactional-id
+            transactional-id=${POD} | kafka-txn.pool.transactional-id=${POD} contains a placeholder without a value
+            """)
+    void aWrongPropertyOfThePoolNamesThePool(String property, String message) {
         application(PAY)
-                .withPropertyValues(PREFIX + "auto-startup=false", "kafka-txn.pool.producers=0")
+                .withPropertyValues(PREFIX + "auto-startup=false", "kafka-txn.pool." + property)
                 .run(context -> assertThatThrownBy(() -> context.getBean("transactionPool"))
-                        .hasMessageContaining("kafka-txn.pool: producers=0"));
-    }
-
-    @Test
-    void anEmptyIdOfThePoolNamesItsProperty() {
-        application(PAY)
-                .withPropertyValues(PREFIX + "auto-startup=false", "kafka-txn.pool.transactional-id=")
-                .run(context -> assertThatThrownBy(() -> context.getBean("transactionPool"))
-                        .hasMessageContaining("set kafka-txn.pool.transactional-id"));
+                        .hasMessageContaining(message));
     }
 
     @Test
