@@ -168,15 +168,17 @@ final class Settings {
         range("maxAttempts", builder.maxAttempts, 1, Integer.MAX_VALUE);
         if (builder.maxDeliveries != null) {
             range("maxDeliveries", builder.maxDeliveries, 2, Short.MAX_VALUE);
-            require(builder.shareGroup, "maxDeliveries is for share groups: use maxAttempts in a consumer group");
+            require(
+                    builder.shareGroup,
+                    "maxDeliveries is for share groups (Spring Boot: share-group=true): use maxAttempts in a consumer group");
         }
-        duration("commitInterval", builder.commitInterval, Duration.ZERO);
-        duration("transformTimeout", builder.transformTimeout, Duration.ofMillis(1));
-        duration("shutdownTimeout", builder.shutdownTimeout, Duration.ofMillis(1));
-        duration("giveUpAfter", builder.giveUpAfter, Duration.ofMillis(1));
+        duration("transformTimeout", builder.transformTimeout);
+        duration("shutdownTimeout", builder.shutdownTimeout);
+        duration("giveUpAfter", builder.giveUpAfter);
         require(
                 builder.shareGroup || !builder.atLeastOnce,
-                "atLeastOnce() is for share groups: use ShareProcessor, or remove it");
+                "atLeastOnce() is for share groups: use ShareProcessor (Spring Boot: share-group=true), or remove"
+                        + " atLeastOnce() (Spring Boot: at-least-once)");
         String deadLetters = builder.deadLetterTopic;
         require(
                 deadLetters != null || !builder.shareGroup,
@@ -213,10 +215,11 @@ final class Settings {
                             producerServers);
         }
         Duration longestInterval = producer.transactionTimeout().dividedBy(2);
+        Duration interval = builder.commitInterval;
         require(
-                builder.commitInterval.compareTo(longestInterval) <= 0,
-                "commitInterval=" + builder.commitInterval
-                        + " must be at most " + longestInterval.toMillis() + " ms, half of transaction.timeout.ms="
+                interval != null && !interval.isNegative() && interval.compareTo(longestInterval) <= 0,
+                "commitInterval=" + interval + " must be from 0 to " + longestInterval.toMillis()
+                        + " ms, half of transaction.timeout.ms="
                         + producer.transactionTimeout().toMillis());
         return new Settings(
                 builder,
@@ -416,10 +419,10 @@ final class Settings {
         require(value >= from && value <= to, name + "=" + value + " must be from " + from + " to " + to);
     }
 
-    private static void duration(String name, @Nullable Duration value, Duration from) {
+    private static void duration(String name, @Nullable Duration value) {
         require(
-                value != null && value.compareTo(from) >= 0 && value.compareTo(LONGEST) <= 0,
-                name + "=" + value + " must be from " + from.toMillis() + " ms to " + LONGEST.toDays() + " days");
+                value != null && value.compareTo(Duration.ofMillis(1)) >= 0 && value.compareTo(LONGEST) <= 0,
+                name + "=" + value + " must be from 1 ms to " + LONGEST.toDays() + " days");
     }
 
     private static void notBlank(String name, @Nullable String value) {

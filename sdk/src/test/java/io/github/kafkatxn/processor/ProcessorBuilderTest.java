@@ -50,6 +50,8 @@ class ProcessorBuilderTest {
                         "must be above fetch.max.wait.ms=15000"),
                 Arguments.of(shareBuilder().consumerProperty("share.acknowledgement.mode", "implicit"), "not possible"),
                 Arguments.of(builder(servers).maxDeliveries(3), "maxAttempts"),
+                Arguments.of(builder(servers).producerProperty("transaction.timeout.ms", "30s"), "without a unit"),
+                Arguments.of(builder(servers).commitInterval(Duration.ofSeconds(-1)), "from 0 to 5000 ms"),
                 Arguments.of(builder(servers).deadLetterTopic("a b"), "deadLetterTopic='a b' must"),
                 Arguments.of(builder(servers).producerProperty("partitioner.class", "Unknown"), "partitioner.class"),
                 Arguments.of(builder(servers).producerProperty("partitioner.class", String.class), "must implement"),

@@ -223,7 +223,7 @@ public final class Outbox implements AutoCloseable {
         }
 
         private static Duration inRange(String name, Duration value, Duration from, Duration to) {
-            if (value.compareTo(from) < 0 || value.compareTo(to) > 0) {
+            if (Objects.requireNonNull(value, name).compareTo(from) < 0 || value.compareTo(to) > 0) {
                 throw new IllegalArgumentException(
                         name + "=" + value + " must be from " + from.toMillis() + " ms to " + to.toMillis() + " ms");
             }

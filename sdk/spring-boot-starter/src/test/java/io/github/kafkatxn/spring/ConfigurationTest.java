@@ -76,7 +76,7 @@ class ConfigurationTest {
             preflight-timeout=-1                     | the preflight timeout PT-1S
             preflight-timeout=0s                     | payments.preflight-timeout: the preflight timeout PT0S
             consumer-properties.session.timeout.ms=9 | must be above heartbeat.interval.ms=3000
-            at-least-once=true                       | is for share groups
+            at-least-once=true                       | share-group=true
             instance=                                | instance must not be empty
             instance=${POD}                          | instance=${POD} contains a placeholder without a value
             group-id=${GROUP}                        | group-id=${GROUP} contains a placeholder without a value

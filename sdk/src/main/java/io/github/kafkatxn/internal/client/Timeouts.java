@@ -55,8 +55,8 @@ public final class Timeouts {
         String value = properties.getOrDefault(name, 1).toString().trim();
         int least = MAY_BE_ZERO.contains(name) ? 0 : 1;
         if (!value.matches("\\d{1,10}") || Long.parseLong(value) < least || Long.parseLong(value) > Integer.MAX_VALUE) {
-            throw new IllegalArgumentException(
-                    name + "=" + value + " must be from " + least + " to " + Integer.MAX_VALUE + " ms");
+            throw new IllegalArgumentException(name + "=" + value
+                    + " must be a number of milliseconds without a unit, from " + least + " to " + Integer.MAX_VALUE);
         }
         return Long.parseLong(value);
     }
