@@ -3,9 +3,13 @@ package io.github.kafkatxn.spring;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.PriorityOrdered;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionStatus;
@@ -20,11 +24,13 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class OpenTransaction implements TransactionSynchronization, PriorityOrdered {
     private final Object resourceKey;
     private final TransactionStatus status;
+    private final BooleanSupplier isActiveInJpa;
     private boolean committed;
     private Runnable beforeSuspend = () -> {};
 
-    private OpenTransaction(DataSource dataSource, TransactionStatus status) {
+    private OpenTransaction(DataSource dataSource, TransactionStatus status, BooleanSupplier isActiveInJpa) {
         this.status = status;
+        this.isActiveInJpa = isActiveInJpa;
         this.resourceKey = TransactionManagers.resourceKey(dataSource);
     }
 
@@ -34,20 +40,33 @@ final class OpenTransaction implements TransactionSynchronization, PriorityOrder
         List<TransactionExecutionListener> listeners =
                 new CopyOnWriteArrayList<>(manager.getTransactionExecutionListeners());
         if (listeners.stream().noneMatch(Tracker.class::isInstance)) {
-            listeners.add(new Tracker(dataSource));
+            listeners.add(new Tracker(manager, dataSource));
             manager.setTransactionExecutionListeners(listeners);
         }
     }
 
-    private record Tracker(DataSource dataSource) implements TransactionExecutionListener {
+    private record Tracker(PlatformTransactionManager manager, DataSource dataSource)
+            implements TransactionExecutionListener {
         @Override
         public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
             if (failure == null
                     && transaction instanceof TransactionStatus status
                     && status.isNewTransaction()
                     && TransactionSynchronizationManager.isSynchronizationActive()) {
-                TransactionSynchronizationManager.registerSynchronization(new OpenTransaction(dataSource, status));
+                TransactionSynchronizationManager.registerSynchronization(
+                        new OpenTransaction(dataSource, status, activityInJpa()));
             }
+        }
+
+        /** Hibernate calls its post-commit listeners before Spring calls {@code afterCommit}. */
+        private BooleanSupplier activityInJpa() {
+            if (TransactionManagers.HAS_JPA
+                    && manager instanceof JpaTransactionManager jpa
+                    && TransactionSynchronizationManager.getResource(jpa.getResourceFactory())
+                            instanceof EntityManagerHolder holder) {
+                return () -> holder.getEntityManager().getTransaction().isActive();
+            }
+            return () -> true;
         }
     }
 
@@ -61,7 +80,7 @@ final class OpenTransaction implements TransactionSynchronization, PriorityOrder
         return TransactionSynchronizationManager.getSynchronizations().stream()
                 .filter(OpenTransaction.class::isInstance)
                 .map(OpenTransaction.class::cast)
-                .filter(open -> !open.committed && open.resourceKey.equals(key))
+                .filter(open -> !open.committed && open.resourceKey.equals(key) && open.isActiveInJpa.getAsBoolean())
                 .findFirst();
     }
 

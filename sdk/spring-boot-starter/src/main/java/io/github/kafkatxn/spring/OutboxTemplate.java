@@ -42,7 +42,8 @@ public final class OutboxTemplate {
      * @param <K> key type
      * @param <V> value type
      * @throws IllegalStateException if this thread has no open transaction of the primary {@code DataSource}, for
-     *     example in {@code TransactionSynchronization.afterCommit}; or if the {@code Database} bean has another
+     *     example in {@code TransactionSynchronization.afterCommit}; if a transaction of another transaction manager
+     *     has begun inside that transaction and is still open; or if the {@code Database} bean has another
      *     {@code DataSource}
      * @throws RuntimeException if the record cannot be serialized or stored
      */
@@ -65,7 +66,8 @@ public final class OutboxTemplate {
                                 "OutboxTemplate.send needs an open transaction of the primary DataSource."
                                         + " Call it in a @Transactional method that uses the JdbcTransactionManager or"
                                         + " JpaTransactionManager bean of this DataSource. A listener or synchronization must call it"
-                                        + " before the commit. If spring.kafka.producer.transaction-id-prefix is set, declare the"
+                                        + " before the commit. Do not call it inside a transaction of another transaction manager that has"
+                                        + " begun later. If spring.kafka.producer.transaction-id-prefix is set, declare the"
                                         + " transaction manager of the database as a @Primary bean named transactionManager. Otherwise"
                                         + " @Transactional uses the one for Kafka. With JPA, it must be a JpaTransactionManager"));
         Outbox target = outbox.get();

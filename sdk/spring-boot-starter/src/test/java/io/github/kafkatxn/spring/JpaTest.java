@@ -36,6 +36,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.hibernate.engine.spi.SessionImplementor;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -272,6 +273,23 @@ class JpaTest {
             eventually().until(() -> kafka.records("orders").size() >= 2);
             assertThat(kafka.records("orders")).extracting(TopicRecord::value).containsExactly("listener", "request");
         });
+    }
+
+    /** Without auto-commit, the insert would succeed, and the connection pool would then roll it back. */
+    @Test
+    void aSendAfterTheCommitOfHibernateFails(ReferenceCluster kafka) {
+        application(kafka)
+                .withPropertyValues("kafka-txn.outbox.name=outbox", "spring.datasource.hikari.auto-commit=false")
+                .run(context -> {
+                    EntityManager entities = createWallet(context);
+                    OutboxTemplate outbox = context.getBean(OutboxTemplate.class);
+
+                    assertThatThrownBy(() -> context.getBean(TransactionTemplate.class)
+                                    .executeWithoutResult(status -> entities.unwrap(SessionImplementor.class)
+                                            .getTransactionCompletionCallbacks()
+                                            .registerCallback((success, session) -> outbox.send(ORDERS, "k", "lost"))))
+                            .hasStackTraceContaining("needs an open transaction");
+                });
     }
 
     /** Spring creates the listener, and thus the template, while it creates the transaction manager of JPA. */
