@@ -16,9 +16,6 @@ public final class Bootstrap {
     /** The client has no exception class for this case, only this text at the beginning of the message. */
     private static final String UNRESOLVED = "No resolvable bootstrap urls";
 
-    /** The login module of OAUTHBEARER does not keep the exception of the connection to the service. */
-    private static final String NO_TOKEN = "retrieving token";
-
     private Bootstrap() {}
 
     /**
@@ -70,13 +67,15 @@ public final class Bootstrap {
         return properties;
     }
 
+    /**
+     * A failed login with OAUTHBEARER does not keep its cause. Its message is a fixed text, or the stack trace of
+     * Kafka's HTTP client. That client marks a rejection, such as status 401, as unretryable.
+     */
     private static boolean isLoginUnavailable(Throwable exception) {
-        for (Throwable cause = exception; cause != null; cause = cause.getCause()) {
-            if (cause instanceof LoginException
-                    && String.valueOf(cause.getMessage()).contains(NO_TOKEN)) {
-                return true;
-            }
-        }
-        return false;
+        return Causes.of(exception)
+                .filter(LoginException.class::isInstance)
+                .map(login -> String.valueOf(login.getMessage()))
+                .anyMatch(text -> text.contains("retrieving token")
+                        || (text.contains("HttpJwtRetriever") && !text.contains("UnretryableException")));
     }
 }

@@ -2,6 +2,7 @@ package io.github.kafkatxn.internal.preflight;
 
 import io.github.kafkatxn.internal.client.Bootstrap;
 import io.github.kafkatxn.internal.client.Causes;
+import io.github.kafkatxn.internal.client.ClientCreationException;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.PreflightProblem;
 import io.github.kafkatxn.result.PreflightProblem.Severity;
@@ -81,9 +82,10 @@ public final class Preflight {
                 admin.close(Duration.ZERO);
             }
         } catch (KafkaException e) {
+            boolean isTemporary = ClientCreationException.from("admin client", e) instanceof RetriableException;
             // If a client cannot be created, only the causes of its exception say why.
             return List.of(new PreflightProblem(
-                    e instanceof RetriableException ? Severity.WARNING : Severity.ERROR,
+                    isTemporary ? Severity.WARNING : Severity.ERROR,
                     CLUSTER_NOT_CHECKED + adminProperties.get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG) + ": "
                             + Causes.withAll(
                                     Objects.requireNonNullElse(e.getCause(), e).toString(), e)));
