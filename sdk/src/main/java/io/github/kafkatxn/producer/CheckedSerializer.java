@@ -1,6 +1,7 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.RecordData;
+import io.github.kafkatxn.internal.serde.TopicSerdes;
 import java.util.Map;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.SerializationException;
@@ -21,7 +22,7 @@ final class CheckedSerializer<T> implements Serializer<T> {
 
     @Override
     public void configure(Map<String, ?> configs, boolean isKey) {
-        delegate.configure(configs, isKey);
+        TopicSerdes.configure(delegate, configs, isKey);
     }
 
     @Override

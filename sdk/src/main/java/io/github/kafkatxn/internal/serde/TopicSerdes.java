@@ -160,18 +160,25 @@ public final class TopicSerdes implements AutoCloseable {
      */
     private void configure(Serde<?> serde, boolean isKey) {
         if (serde instanceof Serdes.ListSerde<?>) {
-            Serializer<?> serializer = serde.serializer();
-            while (serializer instanceof ListSerializer<?> list && list.getInnerSerializer() != null) {
-                serializer = list.getInnerSerializer();
-            }
+            configure(serde.serializer(), properties, isKey);
             Deserializer<?> deserializer = serde.deserializer();
             while (deserializer instanceof ListDeserializer<?> list && list.innerDeserializer() != null) {
                 deserializer = list.innerDeserializer();
             }
-            serializer.configure(new HashMap<>(properties), isKey);
             deserializer.configure(new HashMap<>(properties), isKey);
         } else {
             serde.configure(new HashMap<>(properties), isKey);
+        }
+    }
+
+    /**
+     * Configures a serializer, or the innermost element serializer of a list. It may change the map that it receives.
+     */
+    public static void configure(Serializer<?> serializer, Map<String, ?> properties, boolean isKey) {
+        if (serializer instanceof ListSerializer<?> list && list.getInnerSerializer() != null) {
+            configure(list.getInnerSerializer(), properties, isKey);
+        } else {
+            serializer.configure(new HashMap<>(properties), isKey);
         }
     }
 
