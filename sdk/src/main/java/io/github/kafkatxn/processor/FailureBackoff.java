@@ -179,9 +179,19 @@ final class FailureBackoff {
         return Duration.ofMillis(ThreadLocalRandom.current().nextLong(millis / 2, millis + 1));
     }
 
-    /** {@return the time since the first of the failures in a row} */
+    /** {@return the time since the first of the failures in a row, without idle time} */
     private synchronized Duration failingFor() {
         return failures == 0 ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - firstFailure);
+    }
+
+    /**
+     * The lane has had nothing to commit since this time. Such time does not count towards {@code giveUpAfter}, because
+     * failures also end without a commit, for example if another member takes over the partition.
+     */
+    synchronized void idleSince(long nanoTime) {
+        if (failures > 0 && nanoTime - lastFailure > 0) {
+            firstFailure += System.nanoTime() - nanoTime;
+        }
     }
 
     /** Resets the backoff, because the cluster works again. */

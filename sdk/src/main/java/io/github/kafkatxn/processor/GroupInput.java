@@ -117,13 +117,17 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     @Override
     public void poll() throws InterruptedException {
         try {
+            long start = System.nanoTime();
             read(prepare());
             lag.report(List.copyOf(queues.keySet()));
-            if (updateGroupMetadata() && failingSince != 0) {
-                failingSince = 0;
-                if (commits.size() == 0) {
+            if (updateGroupMetadata()) {
+                boolean idle = commits.size() == 0;
+                if (idle && failingSince != 0) {
                     lane.backoff.succeeded();
+                } else if (idle) {
+                    lane.backoff.idleSince(start);
                 }
+                failingSince = 0;
             }
         } catch (WakeupException e) {
             LOG.debug("{}: woken up", lane);

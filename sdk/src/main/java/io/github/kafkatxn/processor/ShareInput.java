@@ -146,10 +146,15 @@ final class ShareInput implements Input {
             serve(POLL);
             return;
         }
+        boolean idle = commits.size() == 0;
         try {
             if (lane.isPaused()) {
+                long start = System.nanoTime();
                 leaveGroupAfterLastCommit();
                 serve(POLL);
+                if (idle) {
+                    lane.backoff.idleSince(start);
+                }
                 return;
             }
             // The mode is known only now, because the lane checks the cluster after it has created its clients.
@@ -159,11 +164,12 @@ final class ShareInput implements Input {
                 replaceConsumer();
             }
             long start = System.nanoTime();
-            boolean idle = commits.size() == 0;
             ConsumerRecords<byte[], byte[]> polled = consumer.poll(POLL);
             if (failing && idle) {
                 failing = false;
                 lane.backoff.succeeded();
+            } else if (idle) {
+                lane.backoff.idleSince(start);
             }
             List<BufferedRecord> records = new ArrayList<>();
             for (ConsumerRecord<byte[], byte[]> record : polled) {

@@ -39,6 +39,7 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.metrics.JmxReporter;
 import org.apache.kafka.common.security.authenticator.AbstractLogin.DefaultLoginCallbackHandler;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
+import org.apache.kafka.common.serialization.ListSerializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -147,22 +148,52 @@ class ExtremeSettingsTest extends ProcessorContract {
         public void close() {}
     }
 
-    /** A lane of a share group replaces its first consumer after it has checked the cluster. */
+    /** A lane of a share group replaces its first consumer after it has checked the cluster, and after each pause. */
     @Test
-    void aRunningProcessorTriesAgainIfItCannotCreateAConsumer() {
+    void aRunningProcessorTriesAgainIfItCannotCreateAConsumer() throws InterruptedException {
         Topics topics = topics(1);
         AtomicInteger consumers = new AtomicInteger();
+        Duration giveUpAfter = Duration.ofSeconds(5);
 
         ShareProcessor processor = start(connected(ShareProcessor.builder(bootstrapServers(), topics.group()))
                 .atLeastOnce()
                 .deadLetterTopic(topics.deadLetters())
-                .consumerProperty("metric.reporters", SecondConsumerFails.class.getName())
-                .consumerProperty(SecondConsumerFails.CONSUMERS, consumers)
+                .giveUpAfter(giveUpAfter)
+                .consumerProperty("metric.reporters", EverySecondConsumerFails.class.getName())
+                .consumerProperty(EverySecondConsumerFails.CONSUMERS, consumers)
                 .on(topics.input(), topics.copy()));
         eventually("a third consumer, or a stop")
                 .until(() -> consumers.get() > 2 || processor.stopReason().isPresent());
+        processor.pause();
+        takeTime(giveUpAfter.plusSeconds(1));
+        processor.resume();
+        eventually("a fifth consumer, or a stop")
+                .until(() -> consumers.get() > 4 || processor.stopReason().isPresent());
 
         assertThat(processor.stopReason()).isEmpty();
+    }
+
+    @Test
+    void aPoolAndAProducerAcceptAListSerializerThatChangesItsProperties() {
+        String out = topic("out", 1);
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers(bootstrapServers())
+                .transactionalId(unique("lists"))
+                .build();
+        Supplier<ListSerializer<String>> lists = () -> new ListSerializer<>(new StringSerializer() {
+            @Override
+            public void configure(Map<String, ?> configs, boolean isKey) {
+                configs.remove("acks");
+            }
+        });
+
+        try (var pool = TransactionPool.<String, List<String>>start(settings, 1, StringSerializer::new, lists);
+                var producer =
+                        TransactionalProducer.<String, List<String>>create(settings, StringSerializer::new, lists)) {
+            assertThat(pool.run(Duration.ofMinutes(1), batch -> batch.send(new ProducerRecord<>(out, List.of("a")))))
+                    .isInstanceOf(BatchResult.Committed.class);
+            assertThat(producer.init().error()).isEmpty();
+        }
     }
 
     @Test
@@ -221,15 +252,15 @@ class ExtremeSettingsTest extends ProcessorContract {
         }
     }
 
-    /** Counts the consumers, and fails in the second one. */
-    public static final class SecondConsumerFails extends JmxReporter {
+    /** Counts the consumers, and fails in every second one. */
+    public static final class EverySecondConsumerFails extends JmxReporter {
         static final String CONSUMERS = "test.consumers";
 
         @Override
         public void configure(Map<String, ?> configs) {
             if (configs.containsKey("group.id")
                     && configs.get(CONSUMERS) instanceof AtomicInteger consumers
-                    && consumers.incrementAndGet() == 2) {
+                    && consumers.incrementAndGet() % 2 == 0) {
                 throw new IllegalStateException("the metrics service is unavailable");
             }
         }

@@ -243,4 +243,36 @@ class GroupErrorsTest extends ProcessorContract {
         assertCopied(topics);
         assertThat(processor.stopReason()).isEmpty();
     }
+
+    /** The first errors end without a commit of this member, because another member commits the record. */
+    @Test
+    void idleTimeBetweenFailedCommitsDoesNotStopTheProcessor() throws InterruptedException {
+        Topics topics = topics(1);
+        Duration giveUpAfter = Duration.ofSeconds(20);
+        Processor processor = start(copy(topics, Protocol.CLASSIC)
+                .consumerProperty("client.id", "z")
+                .consumerProperty("max.poll.interval.ms", 6_000)
+                .giveUpAfter(giveUpAfter));
+        feedUniqueKeys(topics, 0, 1);
+        assertCopied(topics);
+        FaultRule failing =
+                cluster().faults().on(ApiKey.TXN_OFFSET_COMMIT).everyTime().answerWith(Errors.UNKNOWN_SERVER_ERROR);
+        feedUniqueKeys(topics, 0, 1);
+        failing.awaitHit();
+        // The assignor gives the partition to the first client id.
+        Processor other =
+                start(withDefaults(topics).consumerProperty("client.id", "a").on(topics.input(), (record, outputs) -> {
+                    failing.remove();
+                    topics.copy().transform(record, outputs);
+                }));
+        assertCopied(topics);
+        other.close();
+
+        takeTime(giveUpAfter);
+        cluster().faults().on(ApiKey.TXN_OFFSET_COMMIT).once().answerWith(Errors.UNKNOWN_SERVER_ERROR);
+        feedUniqueKeys(topics, 0, 1);
+
+        assertCopied(topics);
+        assertThat(processor.stopReason()).isEmpty();
+    }
 }
