@@ -284,8 +284,10 @@ final class FailedRecordTracker {
                     Kind.POISON_RECORD,
                     record + " cannot be processed (failed attempts: " + record.failedAttempts + "): "
                             + StopReason.withoutPeriod(thrown)
-                            + ". Correct the transform or the serde, or set deadLetterTopic"
-                            + " (Spring Boot: kafka-txn.processors.<bean>.dead-letter-topic)",
+                            + (thrown instanceof TransformTimeoutException
+                                    ? ". Increase transformTimeout"
+                                    : ". Correct the transform or the serde")
+                            + ", or set deadLetterTopic (Spring Boot: kafka-txn.processors.<bean>.dead-letter-topic)",
                     thrown));
             return false;
         }

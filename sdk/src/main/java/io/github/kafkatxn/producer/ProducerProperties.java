@@ -95,7 +95,10 @@ final class ProducerProperties {
                 "max.block.ms=" + block + " must be at most callTimeout=" + callTimeout.toMillis() + " ms");
         long batch = number(parsed, ProducerConfig.BATCH_SIZE_CONFIG);
         long buffer = number(parsed, ProducerConfig.BUFFER_MEMORY_CONFIG);
-        require(batch <= buffer, "batch.size=" + batch + " must be at most buffer.memory=" + buffer);
+        require(
+                batch <= buffer,
+                "batch.size=" + batch + " must be at most buffer.memory=" + buffer
+                        + ". Increase buffer.memory, or set a smaller batch.size");
         require(
                 number(parsed, ProducerConfig.RETRIES_CONFIG) > 0,
                 "retries=0 contradicts enable.idempotence=true:"

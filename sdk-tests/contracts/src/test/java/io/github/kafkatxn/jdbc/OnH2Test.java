@@ -473,7 +473,8 @@ class OnH2Test extends DatabaseContract {
             connection.commit();
 
             Shop.await(() -> outbox.failure().toString().contains("Partition 99"));
-            assertThat(outbox.failure().toString()).contains("the partition does not exist, create it");
+            assertThat(outbox.failure().toString())
+                    .contains("Check that the brokers respond", "the partition does not exist, create it");
         }
     }
 

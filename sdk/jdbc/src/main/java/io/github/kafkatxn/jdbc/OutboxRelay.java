@@ -292,7 +292,8 @@ final class OutboxRelay {
     }
 
     private static String adviceForRow(TxnError error, String topic) {
-        // KafkaProducer reports a missing topic or partition only as a timeout, which may be about the position topic.
+        // KafkaProducer reports a missing topic or partition with the same timeout as unavailable brokers. The timeout
+        // may also be about the position topic.
         String message = String.valueOf(error.cause().getMessage());
         boolean missing = message.matches("(?s).*[Tt]opic " + Pattern.quote(topic) + " .*not present in metadata.*");
         if (!missing && !error.recordLevel()) {
@@ -300,7 +301,7 @@ final class OutboxRelay {
         }
         return " All later rows wait. "
                 + (missing
-                        ? "If the topic or the partition does not exist, create it."
+                        ? "Check that the brokers respond. If the topic or the partition does not exist, create it."
                         : "Make the topic accept the record.")
                 + " Delete the row only if its record must never be sent.";
     }
