@@ -238,7 +238,7 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
     }
 
     @Override
-    public void onRetry(int lane, TopicPartition partition, long offset, Throwable cause) {
+    public void onTransformRetry(int lane, TopicPartition partition, long offset, Throwable cause) {
         meters.retries.get(Operation.TRANSFORM).increment();
     }
 
@@ -265,7 +265,7 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
     }
 
     @Override
-    public void onRepeat(int lane, TxnError error, int records) {
+    public void onTransactionRetry(int lane, TxnError error, int records) {
         meters.repeats.get(error.category()).increment();
     }
 

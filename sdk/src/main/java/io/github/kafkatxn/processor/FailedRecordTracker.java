@@ -120,8 +120,8 @@ final class FailedRecordTracker {
         boolean unreadableBytes = unreadable && Causes.find(thrown, IOException.class::isInstance) == null;
         if (!rejected && !unreadableBytes && record.failedAttempts < settings.maxAttempts) {
             logRetry(record, thrown);
-            lane.notifyListeners(
-                    listener -> listener.onRetry(lane.number, record.queue.partition, record.input.offset(), thrown));
+            lane.notifyListeners(listener ->
+                    listener.onTransformRetry(lane.number, record.queue.partition, record.input.offset(), thrown));
             retryLater(record, retryDelay(record), false);
             return false;
         }

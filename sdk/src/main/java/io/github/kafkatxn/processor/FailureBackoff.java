@@ -163,7 +163,7 @@ final class FailureBackoff {
                     outcome,
                     error.description());
         }
-        lane.notifyListeners(listener -> listener.onRepeat(lane.number, error, batch.records.size()));
+        lane.notifyListeners(listener -> listener.onTransactionRetry(lane.number, error, batch.records.size()));
         return pause;
     }
 

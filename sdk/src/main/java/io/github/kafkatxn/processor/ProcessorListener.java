@@ -100,7 +100,7 @@ public interface ProcessorListener {
      * @param offset its offset
      * @param cause the exception of the transform, or of the broker that rejected an output
      */
-    default void onRetry(int lane, TopicPartition partition, long offset, Throwable cause) {}
+    default void onTransformRetry(int lane, TopicPartition partition, long offset, Throwable cause) {}
 
     /**
      * The number of records that wait for their next attempt has changed.
@@ -150,7 +150,7 @@ public interface ProcessorListener {
      * @param error the reason
      * @param records how many input records it had
      */
-    default void onRepeat(int lane, TxnError error, int records) {}
+    default void onTransactionRetry(int lane, TxnError error, int records) {}
 
     /**
      * After a failure, a lane has replaced a producer by a new one with the same transactional id.

@@ -112,7 +112,7 @@ class TransactionMetricsTest {
     @ParameterizedTest
     @EnumSource
     void repeatedTransactionsAreCountedByCategory(ErrorCategory category) {
-        metrics.onRepeat(3, Events.error(category, Action.ABORT_AND_REPLAY), 17);
+        metrics.onTransactionRetry(3, Events.error(category, Action.ABORT_AND_REPLAY), 17);
 
         assertThat(count("kafka.txn.repeats")).isEqualTo(1);
         assertThat(count("kafka.txn.repeats", "category", PerConstant.tagValue(category)))
@@ -128,7 +128,7 @@ class TransactionMetricsTest {
         metrics.onDeadLetter(1, INPUT, 2, error.cause());
         metrics.onProcessed(0, 500);
         metrics.onProcessed(1, 20);
-        metrics.onRetry(0, INPUT, 1, new IllegalStateException());
+        metrics.onTransformRetry(0, INPUT, 1, new IllegalStateException());
         metrics.onPositionReset(0, INPUT, 1, 5);
 
         assertThat(count("kafka.txn.producers.recreated")).isEqualTo(1);

@@ -140,7 +140,7 @@ final class CopyWithProcessor implements TransactionListener, ProcessorListener 
 
     /** The only worker must be free for the next attempt, because no later record can be committed before it. */
     @Override
-    public void onRetry(int lane, TopicPartition partition, long offset, Throwable cause) {
+    public void onTransformRetry(int lane, TopicPartition partition, long offset, Throwable cause) {
         room.release((int) remaining.getCount() + 1);
     }
 

@@ -44,7 +44,7 @@ class ClusterOutageTest extends ProcessorContract {
         CountDownLatch repeated = new CountDownLatch(1);
         ProcessorListener listener = new ProcessorListener() {
             @Override
-            public void onRepeat(int lane, TxnError error, int records) {
+            public void onTransactionRetry(int lane, TxnError error, int records) {
                 repeated.countDown();
             }
         };

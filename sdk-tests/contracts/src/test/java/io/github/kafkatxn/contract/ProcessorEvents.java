@@ -138,12 +138,12 @@ public final class ProcessorEvents implements ProcessorListener, TransactionList
     }
 
     @Override
-    public void onRetry(int lane, TopicPartition partition, long offset, Throwable cause) {
+    public void onTransformRetry(int lane, TopicPartition partition, long offset, Throwable cause) {
         retries.add(cause);
     }
 
     @Override
-    public void onRepeat(int lane, TxnError error, int records) {
+    public void onTransactionRetry(int lane, TxnError error, int records) {
         repeats.add(error);
     }
 

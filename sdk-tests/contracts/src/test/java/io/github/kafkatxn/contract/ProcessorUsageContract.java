@@ -219,7 +219,7 @@ abstract class ProcessorUsageContract extends ProcessorContract {
         private static final String MESSAGE = "thrown by the listener";
 
         @Override
-        public void onRetry(int lane, TopicPartition partition, long offset, Throwable cause) {
+        public void onTransformRetry(int lane, TopicPartition partition, long offset, Throwable cause) {
             throw new IllegalStateException(MESSAGE);
         }
 
