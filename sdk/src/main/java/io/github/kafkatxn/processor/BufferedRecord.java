@@ -98,11 +98,16 @@ final class BufferedRecord {
 
     /** {@return its approximate size in memory, in bytes} */
     int size() {
-        int size = 200 + Math.max(0, input.serializedKeySize()) + Math.max(0, input.serializedValueSize());
+        // A record that an interceptor has created may have no serialized sizes.
+        int size = 200 + length(input.key()) + length(input.value());
         for (Header header : input.headers().toArray()) {
-            size += 100 + header.key().length() + (header.value() == null ? 0 : header.value().length);
+            size += 100 + header.key().length() + length(header.value());
         }
         return size;
+    }
+
+    private static int length(byte @Nullable [] bytes) {
+        return bytes == null ? 0 : bytes.length;
     }
 
     /** {@return topic, partition and offset, for messages} */

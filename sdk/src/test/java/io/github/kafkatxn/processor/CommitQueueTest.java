@@ -5,15 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.header.internals.RecordHeaders;
-import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
 
@@ -132,20 +129,9 @@ class CommitQueueTest {
         return queue;
     }
 
+    /** Without serialized sizes, as an interceptor may create it. */
     private static BufferedRecord record(PartitionQueue queue, byte[] value) {
         return new BufferedRecord(
-                queue,
-                new ConsumerRecord<>(
-                        "in",
-                        queue.partition.partition(),
-                        0,
-                        0,
-                        TimestampType.CREATE_TIME,
-                        0,
-                        value.length,
-                        new byte[0],
-                        value,
-                        new RecordHeaders(),
-                        Optional.empty()));
+                queue, new ConsumerRecord<>("in", queue.partition.partition(), 0, new byte[0], value));
     }
 }
