@@ -248,6 +248,11 @@ final class CommitQueue {
         return some;
     }
 
+    /** {@return whether a partition has something to commit} Records that wait for their transform do not count. */
+    synchronized boolean mustCommit() {
+        return partitions.stream().anyMatch(PartitionQueue::mustCommit);
+    }
+
     /** Waits until records are committed or removed, at most for this time. May return early. */
     synchronized void awaitChange(Duration timeout) throws InterruptedException {
         TimeUnit.NANOSECONDS.timedWait(this, timeout.toNanos());

@@ -121,10 +121,9 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
             read(prepare());
             lag.report(List.copyOf(queues.keySet()));
             if (updateGroupMetadata()) {
-                boolean idle = commits.size() == 0;
-                if (idle && failingSince != 0) {
+                if (failingSince != 0 && commits.size() == 0) {
                     lane.backoff.succeeded();
-                } else if (idle) {
+                } else if (!commits.mustCommit()) {
                     lane.backoff.idleSince(start);
                 }
                 failingSince = 0;

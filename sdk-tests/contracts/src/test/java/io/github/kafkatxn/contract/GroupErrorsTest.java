@@ -249,7 +249,7 @@ class GroupErrorsTest extends ProcessorContract {
     void idleTimeBetweenFailedCommitsDoesNotStopTheProcessor() throws InterruptedException {
         Topics topics = topics(1);
         Duration giveUpAfter = Duration.ofSeconds(20);
-        Processor processor = start(copy(topics, Protocol.CLASSIC)
+        ExactlyOnceProcessor processor = start(copy(topics, Protocol.CLASSIC)
                 .consumerProperty("client.id", "z")
                 .consumerProperty("max.poll.interval.ms", 6_000)
                 .giveUpAfter(giveUpAfter));
@@ -268,9 +268,11 @@ class GroupErrorsTest extends ProcessorContract {
         assertCopied(topics);
         other.close();
 
+        processor.pause();
+        feedUniqueKeys(topics, 0, 1);
         takeTime(giveUpAfter);
         cluster().faults().on(ApiKey.TXN_OFFSET_COMMIT).once().answerWith(Errors.UNKNOWN_SERVER_ERROR);
-        feedUniqueKeys(topics, 0, 1);
+        processor.resume();
 
         assertCopied(topics);
         assertThat(processor.stopReason()).isEmpty();
