@@ -205,7 +205,7 @@ public final class ProducerSettings {
          * Short for the property {@code transaction.timeout.ms}. At least {@code delivery.timeout.ms}, at most the
          * broker's {@code transaction.max.timeout.ms} (15 minutes unless changed).
          *
-         * @param timeout at least 1 ms
+         * @param timeout from 1 ms to 24 days
          * @return this
          */
         public Builder transactionTimeout(Duration timeout) {
@@ -219,7 +219,7 @@ public final class ProducerSettings {
          * {@code max.block.ms}. Default 30 s, or {@code max.block.ms} if that is longer. In a pool without
          * {@code max.block.ms}, at most 5 s.
          *
-         * @param timeout at least 1 ms
+         * @param timeout from 1 ms to 24 days
          * @return this
          */
         public Builder callTimeout(Duration timeout) {
@@ -231,8 +231,8 @@ public final class ProducerSettings {
         /**
          * How long {@link TransactionalProducer#close()} or {@link TransactionPool#close()} may take. Default 10 s.
          *
-         * @param timeout at least 1 ms: with 0, an open transaction would block read_committed consumers until its
-         *     timeout
+         * @param timeout from 1 ms to 24 days: with 0, an open transaction would block read_committed consumers until
+         *     its timeout
          * @return this
          */
         public Builder closeTimeout(Duration timeout) {

@@ -176,7 +176,7 @@ public final class TransactionPool<K, V> implements AutoCloseable {
      * <p>If the code calls this method again, the inner batch is a transaction of its own. It stays committed even if
      * the outer batch fails.
      *
-     * @param timeout how long this call may take, at least 1 ms
+     * @param timeout how long this call may take, from 1 ms to 24 days
      * @param code adds records to the batch, on this thread
      * @param <E> the checked exception of the code
      * @return whether the batch is committed, not committed, or in doubt, and what to do next. An empty batch is
