@@ -240,6 +240,11 @@ public final class ClusterSettings {
          * @return this
          */
         public Builder advertisedHost(String name) {
+            // An IPv6 address has at least two colons.
+            if (name.isBlank() || name.matches("[^:]*:[^:]*")) {
+                throw new IllegalArgumentException("the advertised host is \"" + name
+                        + "\", but must be a host name or an IP address without a port");
+            }
             this.advertisedHost = name;
             return this;
         }

@@ -14,6 +14,8 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Creates the rules for requests. */
 final class FaultBuilder extends SelectionBuilder<Fault> implements Fault {
+    private static final int MAX_DELAY_DAYS = 100_000;
+
     /** The API keys whose responses depend only on the cluster image. */
     private static final Set<Short> METADATA_KEYS = Set.of(
             ApiKeys.METADATA.id,
@@ -207,8 +209,8 @@ final class FaultBuilder extends SelectionBuilder<Fault> implements Fault {
     }
 
     static long millis(Duration delay) {
-        if (delay.isNegative()) {
-            throw new IllegalArgumentException("the delay must not be negative: " + delay);
+        if (delay.isNegative() || delay.toDays() > MAX_DELAY_DAYS) {
+            throw new IllegalArgumentException("the delay " + delay + " must be from 0 to " + MAX_DELAY_DAYS + " days");
         }
         return delay.toMillis();
     }

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.cluster.internal.metadata;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -90,14 +91,26 @@ public final class NodeSettings {
             throw new IllegalArgumentException(
                     "node property \"" + name + "\" has no effect in this cluster; supported properties: " + settable);
         }
-        boolean flag = defaultValue.equals("true") || defaultValue.equals("false");
-        if (flag && !value.equals("true") && !value.equals("false")) {
-            throw new IllegalArgumentException(name + " is \"" + value + "\": allowed are true and false");
+        if (defaultValue.equals("true") || defaultValue.equals("false")) {
+            requireOneOf(name, value, "true", "false");
+        } else if (name.equals("log.message.timestamp.type")) {
+            requireOneOf(name, value, "CreateTime", "LogAppendTime");
+        } else if (name.equals("log.cleanup.policy")) {
+            requireOneOf(name, value, "compact", "delete", "compact,delete", "delete,compact");
+        } else if (!defaultValue.isEmpty() && Character.isDigit(defaultValue.charAt(0))) {
+            int min = name.endsWith("partitions") || name.endsWith("max.size") ? 1 : 0;
+            long max = name.startsWith("log.message.timestamp.") ? Long.MAX_VALUE : Integer.MAX_VALUE;
+            long number = parse(name, value);
+            if (number < min || number > max) {
+                throw new IllegalArgumentException(name + " is " + value + ": allowed is " + min + " to " + max);
+            }
         }
-        boolean number = !defaultValue.isEmpty() && Character.isDigit(defaultValue.charAt(0));
-        int min = name.endsWith("partitions") || name.endsWith("max.size") ? 1 : 0;
-        if (number && parse(name, value) < min) {
-            throw new IllegalArgumentException(name + " is " + value + ": allowed is " + min + " or more");
+    }
+
+    private static void requireOneOf(String name, String value, String... allowed) {
+        if (!List.of(allowed).contains(value)) {
+            throw new IllegalArgumentException(
+                    name + " is \"" + value + "\": it must be " + String.join(" or ", allowed));
         }
     }
 

@@ -1,0 +1,29 @@
+package io.github.kafkatxn.cluster;
+
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ClusterSettingsTest {
+    @ParameterizedTest
+    @CsvSource({
+        "log.message.timestamp.type, logappendtime, LogAppendTime",
+        "log.cleanup.policy, compacted, compact or delete",
+        "message.max.bytes, 2147483648, 0 to 2147483647"
+    })
+    void anInvalidNodePropertyNamesTheValidValues(String name, String value, String valid) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> ClusterSettings.builder().nodeProperty(name, value))
+                .withMessageContainingAll(name, valid);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "localhost:9092"})
+    void theAdvertisedHostMustBeAHostWithoutAPort(String host) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> ClusterSettings.builder().advertisedHost(host))
+                .withMessageContaining("without a port");
+    }
+}
