@@ -66,9 +66,9 @@ final class ErrorText {
 
     private static void sentence(StringBuilder text, Throwable cause) {
         text.append(cause.getClass().getSimpleName());
-        String message = cause.getMessage();
-        if (message != null && !message.isBlank()) {
-            text.append(": ").append(message.strip());
+        String message = Causes.message(cause);
+        if (!message.isEmpty()) {
+            text.append(": ").append(message);
         }
         if (text.charAt(text.length() - 1) != '.') {
             text.append('.');

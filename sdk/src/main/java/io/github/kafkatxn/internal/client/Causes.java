@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +15,18 @@ public final class Causes {
     /** The causes of an exception can form a cycle. */
     private static final int MAX_DEPTH = 20;
 
+    private static final Pattern STACK_FRAMES = Pattern.compile("(?s)\\R\\tat .*");
+
     private Causes() {}
+
+    /** {@return the message of an exception, without the stack trace that a failed login has in it} */
+    public static String message(Throwable thrown) {
+        return withoutStackTrace(Objects.requireNonNullElse(thrown.getMessage(), ""));
+    }
+
+    private static String withoutStackTrace(String text) {
+        return STACK_FRAMES.matcher(text).replaceFirst("").strip();
+    }
 
     /** {@return the exception, followed by its causes} */
     public static Stream<Throwable> of(Throwable thrown) {
@@ -42,7 +54,7 @@ public final class Causes {
         String known = text.toString();
         List<Throwable> missing = new ArrayList<>();
         for (Throwable cause : of(thrown).skip(1).toList()) {
-            String message = Objects.requireNonNullElse(cause.getMessage(), "").strip();
+            String message = message(cause);
             if (!known.contains(cause.getClass().getSimpleName()) || !known.contains(message)) {
                 missing.add(cause);
                 known += cause;
@@ -54,8 +66,8 @@ public final class Causes {
     /** {@return a text about an exception, followed by all causes that it does not contain yet} */
     public static String withAll(String text, Throwable thrown) {
         return missingFrom(text, thrown).stream()
-                .map(cause -> "; caused by " + cause)
-                .collect(Collectors.joining("", text, ""));
+                .map(cause -> "; caused by " + withoutStackTrace(cause.toString()))
+                .collect(Collectors.joining("", withoutStackTrace(text), ""));
     }
 
     /** {@return whether the exception has one of these classes, or a subclass} For libraries that may be absent. */

@@ -1,8 +1,12 @@
 package io.github.kafkatxn.internal.client;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import com.sun.net.httpserver.HttpServer;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
@@ -79,7 +83,13 @@ class BootstrapTest {
         try {
             assertThatThrownBy(() -> Bootstrap.create(properties, () -> Admin.create(properties)))
                     .isExactlyInstanceOf(unavailable ? TimeoutException.class : KafkaException.class)
-                    .hasStackTraceContaining("response code " + status);
+                    .hasStackTraceContaining("response code " + status)
+                    .extracting(
+                            thrown -> ErrorClassifier.classify(Operation.INIT, thrown, Condition.NEW)
+                                    .message(),
+                            STRING)
+                    .contains("response code " + status)
+                    .hasLineCount(1);
         } finally {
             System.clearProperty(ALLOWED_URLS);
             service.stop(0);
