@@ -87,6 +87,7 @@ final class FailedRecordTracker {
         if (lane.isStopping()) {
             // The application may have closed what the transform needs, for example its connection pool. After the next
             // start, the record is processed again.
+            LOG.info("{}: {} has failed during the stop, and stays unprocessed: {}", lane, record, thrown.toString());
             retryLater(record, LONGEST_RETRY, false);
             return false;
         }
