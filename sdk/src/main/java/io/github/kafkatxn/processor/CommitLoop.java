@@ -56,6 +56,7 @@ final class CommitLoop {
     private ProducerSettings settings;
     private Duration longestTransaction = Duration.ofMinutes(1);
     private volatile TransactionalProducer<byte[], byte[]> producer;
+    private volatile boolean connecting;
     private final FencingCounter fencings;
     private long begun;
     private int batchSize;
@@ -403,9 +404,11 @@ final class CommitLoop {
      * earlier producer with the same id. While the lane stops, this method makes only one attempt.
      */
     private boolean connect() throws InterruptedException {
+        connecting = true;
         do {
             TxnError error = producer.init().error().map(this::withAdvice).orElse(null);
             if (error == null) {
+                connecting = false;
                 lane.clientCreated(
                         String.valueOf(settings.properties().get(ProducerConfig.CLIENT_ID_CONFIG)), producer::metrics);
                 return true;
@@ -423,6 +426,11 @@ final class CommitLoop {
             }
         } while (!lane.isStopping());
         return false;
+    }
+
+    /** {@return whether the producer is not initialised yet} Any thread may call this. */
+    boolean isConnecting() {
+        return connecting;
     }
 
     private TxnError withAdvice(TxnError initFailure) {

@@ -186,10 +186,11 @@ final class FailureBackoff {
 
     /**
      * The lane has had nothing to commit since this time. Such time does not count towards {@code giveUpAfter}, because
-     * failures also end without a commit, for example if another member takes over the partition.
+     * failures also end without a commit, for example if another member takes over the partition. But it counts while a
+     * producer cannot connect: a member of a share group loses its records if the brokers are unavailable.
      */
     synchronized void idleSince(long nanoTime) {
-        if (failures > 0 && nanoTime - lastFailure > 0) {
+        if (failures > 0 && nanoTime - lastFailure > 0 && lane.hasConnectedProducers()) {
             firstFailure += System.nanoTime() - nanoTime;
         }
     }

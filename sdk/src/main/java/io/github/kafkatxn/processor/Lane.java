@@ -363,6 +363,10 @@ final class Lane {
         notifyListeners(listener -> listener.onClientCreated(number, clientId, metrics));
     }
 
+    boolean hasConnectedProducers() {
+        return loops.stream().noneMatch(CommitLoop::isConnecting);
+    }
+
     void producerReady() {
         connected.countDown();
     }

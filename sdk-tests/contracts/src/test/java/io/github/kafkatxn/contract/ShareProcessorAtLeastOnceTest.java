@@ -7,6 +7,8 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.processor.Guarantee;
+import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.StopReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -83,6 +85,20 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
                             .isEmpty());
         }
         assertEachAtLeastOnce(topics);
+    }
+
+    /** The member loses its records, so only its producers notice that the brokers are still unavailable. */
+    @Test
+    void aProcessorGivesUpIfTheBrokersStopDuringATransaction() {
+        Topics topics = shareTopicsWithShortLocks();
+        feed(topics, 0, 1);
+
+        FaultRule sent = cluster().faults().on(ApiKey.PRODUCE).everyTime().closeBeforeHandling();
+        Processor processor = startShare(topics, settings(topics).giveUpAfter(Duration.ofSeconds(25)), topics.copy());
+        sent.awaitHit();
+        List.copyOf(cluster().runningNodes()).forEach(cluster()::stopNode);
+
+        assertThat(awaitStop(processor).kind()).isEqualTo(StopReason.Kind.GAVE_UP);
     }
 
     /** The new leader knows no acquisition lock, so it delivers all unacknowledged records again. */
