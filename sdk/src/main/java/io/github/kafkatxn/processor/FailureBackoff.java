@@ -152,9 +152,11 @@ final class FailureBackoff {
         }
         if (!lane.stop.isRequested()) {
             // In a consumer group, the offsets have shown an abort, or other members have taken over the partitions.
-            String outcome = lane.settings.shareGroup && error.inDoubt()
-                    ? "may be committed; the group can deliver its records again"
-                    : "was not committed; sending its outputs again in " + pause.toMillis() + " ms";
+            boolean unknown = lane.settings.shareGroup && error.inDoubt();
+            String outcome = (unknown ? "may be committed; " : "was not committed; ")
+                    + (unknown && lane.guarantee() == Guarantee.EXACTLY_ONCE
+                            ? "the group can deliver its records again"
+                            : "sending its outputs again in " + pause.toMillis() + " ms");
             LOG.warn(
                     "{}: a transaction with {} input records{} {}. Reason: {}",
                     lane,

@@ -142,9 +142,10 @@ public interface ProcessorListener {
 
     /**
      * A transaction was not committed. The lane sends its outputs again in another transaction. In a share group, the
-     * lane also calls this method for a commit in doubt; it then releases the records instead. The lane does not call
-     * this method if a broker has rejected an output, or if an output topic was deleted. It also does not call it for a
-     * transaction that it aborts only because the transaction before it has failed.
+     * lane also calls this method for a commit in doubt; with {@link Guarantee#EXACTLY_ONCE}, it then releases the
+     * records instead. The lane does not call this method if a broker has rejected an output, or if an output topic was
+     * deleted. It also does not call it for a transaction that it aborts only because the transaction before it has
+     * failed.
      *
      * @param lane number of the lane
      * @param error the reason
@@ -181,8 +182,8 @@ public interface ProcessorListener {
     default void onPositionReset(int lane, TopicPartition partition, long from, long to) {}
 
     /**
-     * Outputs may exist twice: the lane has sent their commit, but the share group may deliver the input records again.
-     * Only with {@link Guarantee#AT_LEAST_ONCE}.
+     * Outputs may exist twice: the lane has sent their commit, but the commit is in doubt, or the share group may
+     * deliver the input records again. Only with {@link Guarantee#AT_LEAST_ONCE}.
      *
      * @param lane number of the lane
      * @param records how many input records

@@ -499,8 +499,8 @@ final class ShareInput implements Input {
             return;
         }
         LOG.warn(
-                "{}: the outputs of {} records may exist twice, because the group may deliver the "
-                        + "records again. The first one is {}. Reason: {}",
+                "{}: the outputs of {} records may exist twice, because the records are not acknowledged."
+                        + " The first one is {}. Reason: {}",
                 lane,
                 records.size(),
                 records.get(0),
@@ -552,14 +552,16 @@ final class ShareInput implements Input {
     }
 
     /**
-     * Only the group knows whether the transaction was committed. So this lane releases the records, and the group
-     * delivers them again if it was not.
+     * With exactly-once, only the group knows whether the transaction was committed. So this lane releases the records,
+     * and the group delivers them again if it was not. With at-least-once, the group cannot know it, and a release
+     * would only use up deliveries. So the lane keeps the records, and sends their outputs again.
      */
     @Override
     public Optional<Boolean> wasCommitted(TransactionContents batch) throws InterruptedException {
-        takeBack(batch, record -> true);
         if (lane.guarantee() == Guarantee.AT_LEAST_ONCE) {
             possibleDuplicates(batch.records, error(new TimeoutException("the outcome of the commit is unknown")));
+        } else {
+            takeBack(batch, record -> true);
         }
         return Optional.of(false);
     }

@@ -81,9 +81,24 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
             eventually("a report of possible duplicates")
                     .until(() -> !events.possibleDuplicates().isEmpty());
             eventually("the warning")
-                    .until(() -> !log.lines("the group can deliver its records again")
+                    .until(() -> !log.lines("may be committed; sending its outputs again")
                             .isEmpty());
         }
+        assertEachAtLeastOnce(topics);
+    }
+
+    @Test
+    void commitsInDoubtDoNotUseUpTheDeliveriesOfARecord() {
+        Topics topics = shareTopics(1);
+        feed(topics, 0, 1);
+        ProcessorEvents events = new ProcessorEvents();
+        FaultRule failing = cluster().faults().on(ApiKey.END_TXN).everyTime().answerWith(Errors.UNKNOWN_SERVER_ERROR);
+
+        startShare(topics, withLongTimeouts(settings(topics)).listener(events), topics.copy());
+        eventually("as many commits as deliveries")
+                .until(() -> events.possibleDuplicates().size() >= 5);
+        failing.remove();
+
         assertEachAtLeastOnce(topics);
     }
 
