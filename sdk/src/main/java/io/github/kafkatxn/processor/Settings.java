@@ -323,6 +323,7 @@ final class Settings {
                 "the group id " + builder.groupId + " must not contain a variable: pass its value to builder(...)");
         fix(all, ConsumerConfig.GROUP_ID_CONFIG, builder.groupId, "pass the group id to builder(...)");
         rejectSerdes(all, "key.deserializer", "value.deserializer");
+        Timeouts.addLoginTimeouts(all);
         // Otherwise reading a deleted topic would create it again.
         all.putIfAbsent(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
         if (builder.shareGroup) {

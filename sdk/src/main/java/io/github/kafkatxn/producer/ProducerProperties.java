@@ -1,6 +1,7 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.PropertyChecks;
+import io.github.kafkatxn.internal.client.Timeouts;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -34,6 +35,7 @@ final class ProducerProperties {
         fix(all, ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true, "true");
         fix(all, ProducerConfig.ACKS_CONFIG, "all", "all", "-1");
         fix(all, ProducerConfig.TRANSACTION_TWO_PHASE_COMMIT_ENABLE_CONFIG, false, "false");
+        Timeouts.addLoginTimeouts(all);
         all.putIfAbsent(ProducerConfig.BATCH_SIZE_CONFIG, 65_536);
         all.putIfAbsent(ProducerConfig.RETRY_BACKOFF_MS_CONFIG, 2);
         all.putIfAbsent(ProducerConfig.MAX_BLOCK_MS_CONFIG, Math.min(10_000, callTimeout.toMillis()));

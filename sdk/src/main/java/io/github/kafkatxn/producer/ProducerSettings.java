@@ -38,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code max.block.ms}: 10 s, at most the call timeout. A send waits at most this long for metadata or memory.
  *       Offsets and share acknowledgements also wait at most this long for their response. An init, a commit or an
  *       abort is repeated after this time.
+ *   <li>{@code sasl.login.connect.timeout.ms} and {@code sasl.login.read.timeout.ms}: 10 s, if
+ *       {@code sasl.oauthbearer.token.endpoint.url} is set.
  * </ul>
  *
  * <p>In a pool, {@code transaction.timeout.ms} defaults to 10 s; see {@link TransactionPool#start}. If you do not set

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.common.serialization.Serdes;
@@ -87,6 +88,21 @@ class ProcessorBuilderTest {
                 .producerProperty("transaction.timeout.ms", transaction));
 
         assertThat(settings.producer.properties()).containsEntry("delivery.timeout.ms", expected);
+    }
+
+    @Test
+    void noClientWaitsForeverForATokenService() {
+        Settings settings = Settings.of(builder("localhost:9092")
+                .clientProperty("sasl.oauthbearer.token.endpoint.url", "http://localhost:1")
+                .clientProperty("sasl.login.connect.timeout.ms", 500));
+
+        assertThat(List.of(
+                        settings.producer.properties(),
+                        settings.consumerProperties(0),
+                        settings.adminProperties("admin", Duration.ofSeconds(1))))
+                .allSatisfy(properties -> assertThat(properties)
+                        .containsEntry("sasl.login.read.timeout.ms", 10_000)
+                        .containsEntry("sasl.login.connect.timeout.ms", 500));
     }
 
     /** The processor doubles the transaction timeout if the brokers are slow. */

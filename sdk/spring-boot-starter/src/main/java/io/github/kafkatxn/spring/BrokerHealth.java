@@ -1,6 +1,7 @@
 package io.github.kafkatxn.spring;
 
 import io.github.kafkatxn.internal.client.Bootstrap;
+import io.github.kafkatxn.internal.client.Timeouts;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -27,6 +28,7 @@ final class BrokerHealth implements HealthIndicator, AutoCloseable {
         properties.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, TIMEOUT_MILLIS);
         // If one broker does not answer, the client has time to ask another one.
         properties.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, TIMEOUT_MILLIS / 2);
+        Timeouts.addLoginTimeouts(properties);
     }
 
     @Override

@@ -4,8 +4,9 @@ import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.config.SaslConfigs;
 
-/** Reads and completes the timeouts that an application has set for the producers of a processor or a pool. */
+/** Reads and completes the timeouts that an application has set for its clients. */
 public final class Timeouts {
     private static final Set<String> MAY_BE_ZERO =
             Set.of(ProducerConfig.LINGER_MS_CONFIG, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG);
@@ -40,6 +41,14 @@ public final class Timeouts {
             properties.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, Long.toString(delivery));
         }
         properties.put(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, Long.toString(Math.max(10_000, delivery)));
+    }
+
+    /** Sets timeouts for an OAuth token service. By default, the constructor of a client can wait for it forever. */
+    public static void addLoginTimeouts(Map<String, Object> properties) {
+        if (properties.containsKey(SaslConfigs.SASL_OAUTHBEARER_TOKEN_ENDPOINT_URL)) {
+            properties.putIfAbsent(SaslConfigs.SASL_LOGIN_CONNECT_TIMEOUT_MS, 10_000);
+            properties.putIfAbsent(SaslConfigs.SASL_LOGIN_READ_TIMEOUT_MS, 10_000);
+        }
     }
 
     /**
