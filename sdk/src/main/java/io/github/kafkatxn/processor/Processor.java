@@ -239,7 +239,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
         }
         for (Lane lane : lanes) {
             Duration left = timeout.minusNanos(System.nanoTime() - start);
-            if (!lane.awaitEnd(Collections.min(List.of(left, stop.remaining())))) {
+            if (!started.get() || !lane.awaitEnd(Collections.min(List.of(left, stop.remaining())))) {
                 break;
             }
         }
@@ -251,7 +251,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
      * passed}
      */
     public final Optional<StopReason> stopReason() {
-        return lanes.stream().allMatch(Lane::hasEnded) || stop.isPast(1)
+        return !started.get() || lanes.stream().allMatch(Lane::hasEnded) || stop.isPast(1)
                 ? Optional.ofNullable(reason.get())
                 : Optional.empty();
     }
