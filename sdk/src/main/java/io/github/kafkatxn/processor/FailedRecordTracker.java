@@ -286,7 +286,8 @@ final class FailedRecordTracker {
                     record + " cannot be processed (failed attempts: " + record.failedAttempts + "): "
                             + StopReason.withoutPeriod(thrown)
                             + (thrown instanceof TransformTimeoutException
-                                    ? ". Increase transformTimeout"
+                                    ? ". If the transform waits for another system, give the client of that system a timeout below"
+                                            + " transformTimeout. Otherwise increase transformTimeout"
                                     : ". Correct the transform or the serde")
                             + ", or set deadLetterTopic (Spring Boot: kafka-txn.processors.<bean>.dead-letter-topic)",
                     thrown));

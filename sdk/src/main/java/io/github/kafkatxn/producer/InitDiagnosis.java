@@ -114,7 +114,7 @@ final class InitDiagnosis {
                         ? "A broker at bootstrap.servers=" + servers + " has named the " + ofCoordinator + "."
                                 + reachable
                         : "No broker answers at bootstrap.servers=" + servers
-                                + " within a few seconds. If this repeats, check the addresses, the network, security.protocol, and advertised.listeners of the brokers.",
+                                + " in time. If this repeats, check the addresses, the network, security.protocol, and advertised.listeners of the brokers.",
                 false);
     }
 

@@ -10,6 +10,7 @@ import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.InconsistentGroupProtocolException;
 import org.apache.kafka.common.errors.InvalidCommitOffsetSizeException;
 import org.apache.kafka.common.errors.InvalidGroupIdException;
+import org.apache.kafka.common.errors.InvalidSessionTimeoutException;
 import org.apache.kafka.common.errors.InvalidTimestampException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.InvalidTxnTimeoutException;
@@ -69,6 +70,8 @@ final class ConfigurationAdvice {
     private static @Nullable String setting(Operation operation, Throwable cause) {
         if (cause instanceof InvalidTxnTimeoutException || isBareTxnTimeout(operation, cause)) {
             return "transaction.timeout.ms (at most the broker's transaction.max.timeout.ms)";
+        } else if (cause instanceof InvalidSessionTimeoutException) {
+            return "session.timeout.ms (brokers allow 6 s to 30 minutes by default)";
         } else if (cause instanceof RecordTooLargeException) {
             return "the limits (max.request.size and buffer.memory of the producer, max.message.bytes of the topic)";
         } else if (cause instanceof RecordBatchTooLargeException) {

@@ -53,7 +53,10 @@ public final class ApacheKafka implements AutoCloseable {
         this.login = new SaslUsers(settings.users());
     }
 
-    /** Returns a builder with the default settings. */
+    /**
+     * Returns a builder with the default settings. Some broker properties have smaller values than in Kafka, so that
+     * tests run faster. For example, {@code group.min.session.timeout.ms} is 100 instead of 6000.
+     */
     public static ApacheKafkaSettings.Builder builder() {
         return new ApacheKafkaSettings.Builder();
     }

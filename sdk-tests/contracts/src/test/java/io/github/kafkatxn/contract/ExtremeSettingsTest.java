@@ -197,6 +197,17 @@ class ExtremeSettingsTest extends ProcessorContract {
     }
 
     @Test
+    void aSessionTimeoutThatTheBrokersRejectIsNamed() {
+        Topics topics = topics(1);
+
+        StopReason reason = awaitStop(start(withDefaults(topics)
+                .consumerProperty("session.timeout.ms", 2_000_000)
+                .on(topics.input(), topics.copy())));
+
+        assertThat(reason.message()).contains("change session.timeout.ms");
+    }
+
+    @Test
     void anAdminClientThatCannotBeCreatedStopsTheStart() {
         Topics topics = topics(1);
 
@@ -232,6 +243,7 @@ class ExtremeSettingsTest extends ProcessorContract {
         processor.close();
 
         assertThat(open).hasValue(0);
+        assertThat(processor.stopReason()).map(StopReason::kind).contains(StopReason.Kind.REQUESTED);
     }
 
     /** Counts its open instances. */

@@ -46,7 +46,7 @@ public final class ManualClock implements InstantSource {
         if (step.isNegative()) {
             throw new IllegalArgumentException("the clock cannot go back: " + step);
         }
-        millis.addAndGet(step.toMillis());
+        millis.accumulateAndGet(step.toMillis(), Math::addExact);
         clusters.forEach(AttachedCluster::notifyListeners);
     }
 

@@ -18,6 +18,9 @@
  *       its own format.
  *   <li>Configuration: an administrator can change topics and groups, but not brokers, loggers or client metrics.
  *   <li>Controller: it is not a node, and a test cannot stop it.
+ *   <li>Defaults: some broker properties have smaller values, so that tests run faster. For example,
+ *       {@code group.min.session.timeout.ms} is 100 instead of 6000, so this cluster accepts a
+ *       {@code session.timeout.ms} that Kafka rejects.
  *   <li>Features: an administrator can change only {@code transaction.version} while the cluster runs. All other
  *       features keep the levels that the cluster started with.
  *   <li>Groups: a group with members cannot change between the classic and the consumer protocol, as with

@@ -157,7 +157,7 @@ public final class Outbox implements AutoCloseable {
         private Builder(Database database, String bootstrapServers, String name) {
             this.database = Objects.requireNonNull(database, "database");
             try {
-                Topic.of(name, Serdes::String, Serdes::String);
+                Topic.of(Objects.requireNonNull(name, "name"), Serdes::String, Serdes::String);
             } catch (IllegalArgumentException e) {
                 throw new IllegalArgumentException(
                         "the name of the outbox must be a valid topic name: " + e.getMessage(), e);
