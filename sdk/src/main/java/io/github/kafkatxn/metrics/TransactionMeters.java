@@ -37,7 +37,7 @@ final class TransactionMeters {
     final Counter outages;
     final AtomicInteger runningOutages = new AtomicInteger();
     final Timer outageDurations;
-    final PerConstant<ErrorCategory, Counter> repeats;
+    final PerConstant<ErrorCategory, Counter> transactionRetries;
     final Counter recreatedProducers;
     final Counter positionResets;
     final Counter possibleDuplicates;
@@ -100,10 +100,10 @@ final class TransactionMeters {
                 "kafka.txn.outages", "outages", "Outages of other systems that have started, counted by each lane");
         meters.gauge("kafka.txn.outages.running", "lanes", "Lanes that wait for another system", runningOutages::get);
         outageDurations = meters.timer("kafka.txn.outages.duration", "Duration of outages that have ended");
-        repeats = counters(
+        transactionRetries = counters(
                 ErrorCategory.class,
                 "category",
-                "kafka.txn.repeats",
+                "kafka.txn.transaction.retries",
                 "transactions",
                 "Transactions that were not committed and are sent again");
         recreatedProducers = meters.counter("kafka.txn.producers.recreated", "producers", "Replaced producers");

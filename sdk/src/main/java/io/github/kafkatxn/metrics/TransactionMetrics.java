@@ -54,7 +54,7 @@ import org.apache.kafka.common.TopicPartition;
  * <td>lanes that wait for another system now</td></tr>
  * <tr><td>{@code kafka.txn.outages.duration}</td><td>timer</td><td></td>
  * <td>duration of outages that have ended</td></tr>
- * <tr><td>{@code kafka.txn.repeats}</td><td>counter</td><td>{@code category}</td>
+ * <tr><td>{@code kafka.txn.transaction.retries}</td><td>counter</td><td>{@code category}</td>
  * <td>transactions that were not committed, and whose outputs are sent again; in a share group, also commits in doubt</td></tr>
  * <tr><td>{@code kafka.txn.producers.recreated}</td><td>counter</td><td></td>
  * <td>producers that were replaced by a new one</td></tr>
@@ -266,7 +266,7 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
 
     @Override
     public void onTransactionRetry(int lane, TxnError error, int records) {
-        meters.repeats.get(error.category()).increment();
+        meters.transactionRetries.get(error.category()).increment();
     }
 
     @Override

@@ -114,8 +114,8 @@ class TransactionMetricsTest {
     void repeatedTransactionsAreCountedByCategory(ErrorCategory category) {
         metrics.onTransactionRetry(3, Events.error(category, Action.ABORT_AND_REPLAY), 17);
 
-        assertThat(count("kafka.txn.repeats")).isEqualTo(1);
-        assertThat(count("kafka.txn.repeats", "category", PerConstant.tagValue(category)))
+        assertThat(count("kafka.txn.transaction.retries")).isEqualTo(1);
+        assertThat(count("kafka.txn.transaction.retries", "category", PerConstant.tagValue(category)))
                 .isEqualTo(1);
     }
 

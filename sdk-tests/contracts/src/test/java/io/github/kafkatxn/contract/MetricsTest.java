@@ -70,7 +70,8 @@ class MetricsTest extends ProcessorContract {
             assertThat(count("kafka.txn.producers.recreated"))
                     .isEqualTo(events.recreated().size())
                     .isPositive();
-            assertThat(count("kafka.txn.repeats")).isEqualTo(events.repeats().size());
+            assertThat(count("kafka.txn.transaction.retries"))
+                    .isEqualTo(events.repeats().size());
             assertThat(count("kafka.txn.retries", "operation", "transform")).isOne();
             assertThat(count("kafka.txn.retries"))
                     .isEqualTo(events.repeatedCalls().size() + events.retries().size());
