@@ -249,7 +249,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * <p>Keep this timeout above the timeouts of the clients that your transform calls. Otherwise the processor does
      * not detect the outage of a system that stops answering, and good records become dead letters.
      *
-     * @param timeout at least 1 ms
+     * @param timeout from 1 ms to 100,000 days
      * @return this
      */
     public ProcessorBuilder<P> transformTimeout(Duration timeout) {
@@ -299,7 +299,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * brokers without a limit. The default is one year. In a consumer group, {@code resume()} restarts this time for
      * each waiting record. So does a rebalance that revokes its partition.
      *
-     * @param time at least 1 ms
+     * @param time from 1 ms to 100,000 days
      * @return this
      */
     public ProcessorBuilder<P> giveUpAfter(Duration time) {
@@ -312,7 +312,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * interrupts transforms that still run after half of the time. The consumers do not poll during a stop. If it takes
      * longer than {@code max.poll.interval.ms}, the group removes them.
      *
-     * @param timeout at least 1 ms
+     * @param timeout from 1 ms to 100,000 days
      * @return this
      */
     public ProcessorBuilder<P> shutdownTimeout(Duration timeout) {
