@@ -141,20 +141,23 @@ final class ShareInput implements Input {
 
     @Override
     public void poll() throws InterruptedException {
+        long start = System.nanoTime();
+        fetchOrServe();
+        if (!commits.mustCommit()) {
+            lane.backoff.idleSince(start);
+        }
+    }
+
+    private void fetchOrServe() throws InterruptedException {
         // If a transaction contains all records, the thread that commits it may still send requests.
         if (!acquired.isEmpty() || !requests.isEmpty()) {
             serve(POLL);
             return;
         }
-        boolean idle = commits.size() == 0;
         try {
             if (lane.isPaused()) {
-                long start = System.nanoTime();
                 leaveGroupAfterLastCommit();
                 serve(POLL);
-                if (idle) {
-                    lane.backoff.idleSince(start);
-                }
                 return;
             }
             // The mode is known only now, because the lane checks the cluster after it has created its clients.
@@ -164,12 +167,11 @@ final class ShareInput implements Input {
                 replaceConsumer();
             }
             long start = System.nanoTime();
+            boolean idle = commits.size() == 0;
             ConsumerRecords<byte[], byte[]> polled = consumer.poll(POLL);
             if (failing && idle) {
                 failing = false;
                 lane.backoff.succeeded();
-            } else if (idle) {
-                lane.backoff.idleSince(start);
             }
             List<BufferedRecord> records = new ArrayList<>();
             for (ConsumerRecord<byte[], byte[]> record : polled) {
@@ -511,6 +513,9 @@ final class ShareInput implements Input {
     /** Takes the records back from the aborted transaction. Releases those whose locks have ended. */
     @Override
     public void notCommitted(TransactionContents batch, TxnError error) throws InterruptedException {
+        if (error.inDoubt() && lane.guarantee() == Guarantee.AT_LEAST_ONCE) {
+            possibleDuplicates(batch.records, error);
+        }
         Pending pending = inTransaction.get(batch);
         if (pending != null
                 && System.nanoTime() - pending.lockedSince() > lockNanos * RENEW_AFTER - MARKER_DELAY.toNanos()) {
@@ -558,9 +563,7 @@ final class ShareInput implements Input {
      */
     @Override
     public Optional<Boolean> wasCommitted(TransactionContents batch) throws InterruptedException {
-        if (lane.guarantee() == Guarantee.AT_LEAST_ONCE) {
-            possibleDuplicates(batch.records, error(new TimeoutException("the outcome of the commit is unknown")));
-        } else {
+        if (lane.guarantee() == Guarantee.EXACTLY_ONCE) {
             takeBack(batch, record -> true);
         }
         return Optional.of(false);

@@ -102,6 +102,26 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
         assertEachAtLeastOnce(topics);
     }
 
+    @Test
+    void aCommitInDoubtDuringTheStopIsAPossibleDuplicate() {
+        Topics topics = shareTopics(1);
+        feed(topics, 0, 1);
+        ProcessorEvents events = new ProcessorEvents();
+        FaultRule unanswered = cluster().faults().on(ApiKey.END_TXN).everyTime().dropAfterHandling();
+        Processor processor = startShare(
+                topics,
+                settings(topics)
+                        .producerProperty("transaction.timeout.ms", 3_000)
+                        .listener(events),
+                topics.copy());
+        unanswered.awaitHit();
+
+        processor.close();
+        unanswered.remove();
+
+        assertThat(events.possibleDuplicates()).isNotEmpty();
+    }
+
     /** The member loses its records, so only its producers notice that the brokers are still unavailable. */
     @Test
     void aProcessorGivesUpIfTheBrokersStopDuringATransaction() {
@@ -111,9 +131,15 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
         FaultRule sent = cluster().faults().on(ApiKey.PRODUCE).everyTime().closeBeforeHandling();
         Processor processor = startShare(topics, settings(topics).giveUpAfter(Duration.ofSeconds(25)), topics.copy());
         sent.awaitHit();
-        List.copyOf(cluster().runningNodes()).forEach(cluster()::stopNode);
+        List<Integer> nodes = List.copyOf(cluster().runningNodes());
+        nodes.forEach(cluster()::stopNode);
+        sent.remove();
 
-        assertThat(awaitStop(processor).kind()).isEqualTo(StopReason.Kind.GAVE_UP);
+        try {
+            assertThat(awaitStop(processor).kind()).isEqualTo(StopReason.Kind.GAVE_UP);
+        } finally {
+            nodes.forEach(cluster()::startNode);
+        }
     }
 
     /** The new leader knows no acquisition lock, so it delivers all unacknowledged records again. */

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.ShareProcessor;
+import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.result.Operation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
@@ -281,6 +284,32 @@ class ShareProcessorFaultsTest extends ShareFaults {
         } else {
             assertThat(events.repeats()).isNotEmpty();
         }
+    }
+
+    @Test
+    void aSlowTransformBetweenTwoFailedTransactionsDoesNotStopTheProcessor() {
+        Topics topics = shareTopics(1);
+        feed(topics, 0, 1);
+        Duration giveUpAfter = Duration.ofSeconds(15);
+        cluster().faults().on(ApiKey.END_TXN).once().answerWith(Errors.UNKNOWN_SERVER_ERROR);
+        ProcessorEvents events = new ProcessorEvents();
+        AtomicInteger calls = new AtomicInteger();
+
+        Processor processor = startShare(
+                topics,
+                withLongTimeouts(settings(topics)).giveUpAfter(giveUpAfter).listener(events),
+                (record, outputs) -> {
+                    if (calls.incrementAndGet() == 2) {
+                        takeTime(giveUpAfter);
+                        cluster().faults().on(ApiKey.PRODUCE).once().answerWith(Errors.UNKNOWN_SERVER_ERROR);
+                    }
+                    topics.copy().transform(record, outputs);
+                });
+        assertAllDone(topics);
+        processor.close();
+
+        assertThat(events.repeats()).hasSizeGreaterThan(1);
+        assertThat(processor.stopReason()).map(StopReason::kind).contains(StopReason.Kind.REQUESTED);
     }
 
     private TopicPartition partition(Role role, Topics topics) {
