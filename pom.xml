@@ -444,6 +444,7 @@
                 <dependency>com.mysql:mysql-connector-j</dependency>
                 <dependency>org.mariadb.jdbc:mariadb-java-client</dependency>
                 <dependency>ch.qos.logback:logback-classic</dependency>
+                <dependency>org.bitbucket.b_c:jose4j</dependency>
                 <dependency>org.junit.jupiter:junit-jupiter-engine</dependency>
                 <dependency>com.tngtech.archunit:archunit-junit5-engine</dependency>
                 <dependency>io.github.kafkatxn:kafka-txn-apache-kafka-jars</dependency>
