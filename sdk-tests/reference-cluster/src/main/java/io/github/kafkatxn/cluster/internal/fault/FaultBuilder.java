@@ -7,6 +7,7 @@ import io.github.kafkatxn.cluster.internal.wire.MessageFormat;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -14,8 +15,6 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Creates the rules for requests. */
 final class FaultBuilder extends SelectionBuilder<Fault> implements Fault {
-    private static final int MAX_DELAY_DAYS = 100_000;
-
     /** The API keys whose responses depend only on the cluster image. */
     private static final Set<Short> METADATA_KEYS = Set.of(
             ApiKeys.METADATA.id,
@@ -209,9 +208,9 @@ final class FaultBuilder extends SelectionBuilder<Fault> implements Fault {
     }
 
     static long millis(Duration delay) {
-        if (delay.isNegative() || delay.toDays() > MAX_DELAY_DAYS) {
-            throw new IllegalArgumentException("the delay " + delay + " must be from 0 to " + MAX_DELAY_DAYS + " days");
+        if (delay.isNegative()) {
+            throw new IllegalArgumentException("the delay must not be negative: " + delay);
         }
-        return delay.toMillis();
+        return TimeUnit.MILLISECONDS.convert(delay);
     }
 }
