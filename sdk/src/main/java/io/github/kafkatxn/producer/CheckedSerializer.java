@@ -1,7 +1,6 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.RecordData;
-import io.github.kafkatxn.internal.serde.TopicSerdes;
 import java.util.Map;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.SerializationException;
@@ -22,7 +21,7 @@ final class CheckedSerializer<T> implements Serializer<T> {
 
     @Override
     public void configure(Map<String, ?> configs, boolean isKey) {
-        TopicSerdes.configure(delegate, configs, isKey);
+        RecordData.configure(delegate, configs, isKey);
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.github.kafkatxn.producer;
 
-import io.github.kafkatxn.internal.serde.TopicSerdes;
+import io.github.kafkatxn.internal.client.RecordData;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.BatchResult;
 import java.time.Duration;
@@ -152,8 +152,8 @@ public final class TransactionPool<K, V> implements AutoCloseable {
         Serializer<? super V> value = null;
         try {
             value = valueSerializer.get();
-            TopicSerdes.configure(key, settings.properties(), true);
-            TopicSerdes.configure(value, settings.properties(), false);
+            RecordData.configure(key, settings.properties(), true);
+            RecordData.configure(value, settings.properties(), false);
             TransactionPool<K, V> pool = new TransactionPool<>(
                     all, new ListenerNotifier(settings.transactionalId(), settings.listeners()), key, value);
             pool.producers.forEach(Thread::start);

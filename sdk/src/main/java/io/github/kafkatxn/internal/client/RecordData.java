@@ -1,14 +1,20 @@
 package io.github.kafkatxn.internal.client;
 
+import java.util.HashMap;
+import java.util.Map;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.serialization.ListSerializer;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
 
-/** Copies the bytes and headers of records, because an application may use the same objects for its next record. */
+/**
+ * Calls serializers, and copies the bytes and headers of records, because an application may use the same objects for
+ * its next record.
+ */
 public final class RecordData {
     private RecordData() {}
 
@@ -32,6 +38,17 @@ public final class RecordData {
             copy.add(new RecordHeader(header.key(), copy(header.value())));
         }
         return copy;
+    }
+
+    /**
+     * Configures a serializer, or the innermost element serializer of a list. It may change the map that it receives.
+     */
+    public static void configure(Serializer<?> serializer, Map<String, ?> properties, boolean isKey) {
+        if (serializer instanceof ListSerializer<?> list && list.getInnerSerializer() != null) {
+            configure(list.getInnerSerializer(), properties, isKey);
+        } else {
+            serializer.configure(new HashMap<>(properties), isKey);
+        }
     }
 
     /**

@@ -12,7 +12,6 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.ListDeserializer;
-import org.apache.kafka.common.serialization.ListSerializer;
 import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.Serializer;
@@ -160,7 +159,7 @@ public final class TopicSerdes implements AutoCloseable {
      */
     private void configure(Serde<?> serde, boolean isKey) {
         if (serde instanceof Serdes.ListSerde<?>) {
-            configure(serde.serializer(), properties, isKey);
+            RecordData.configure(serde.serializer(), properties, isKey);
             Deserializer<?> deserializer = serde.deserializer();
             while (deserializer instanceof ListDeserializer<?> list && list.innerDeserializer() != null) {
                 deserializer = list.innerDeserializer();
@@ -168,17 +167,6 @@ public final class TopicSerdes implements AutoCloseable {
             deserializer.configure(new HashMap<>(properties), isKey);
         } else {
             serde.configure(new HashMap<>(properties), isKey);
-        }
-    }
-
-    /**
-     * Configures a serializer, or the innermost element serializer of a list. It may change the map that it receives.
-     */
-    public static void configure(Serializer<?> serializer, Map<String, ?> properties, boolean isKey) {
-        if (serializer instanceof ListSerializer<?> list && list.getInnerSerializer() != null) {
-            configure(list.getInnerSerializer(), properties, isKey);
-        } else {
-            serializer.configure(new HashMap<>(properties), isKey);
         }
     }
 
