@@ -1,11 +1,15 @@
 package io.github.kafkatxn.spring;
 
 import io.github.kafkatxn.internal.client.Bootstrap;
+import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.client.Timeouts;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaException;
@@ -15,13 +19,14 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 
 /**
  * DOWN while no broker of {@code spring.kafka.*} answers. An idle processor does not notice this. Thread-safe; a check
- * waits at most 3 seconds for the brokers.
+ * waits at most 3 seconds for the creation of its client, and 3 seconds for the brokers.
  */
 final class BrokerHealth implements HealthIndicator, AutoCloseable {
     private static final int TIMEOUT_MILLIS = 3_000;
 
     private final Map<String, Object> properties;
-    private @Nullable Admin admin;
+    private @Nullable CompletableFuture<Admin> admin;
+    private volatile String lastFailure = "";
 
     BrokerHealth(ClientProperties clients) {
         properties = Bootstrap.connectionProperties(clients.producer("health"));
@@ -37,9 +42,16 @@ final class BrokerHealth implements HealthIndicator, AutoCloseable {
                 .withDetail(
                         "bootstrapServers", String.valueOf(properties.get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG)));
         try {
-            health.withDetail("brokers", admin().describeCluster().nodes().get().size());
+            Admin client = admin().get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+            health.withDetail("brokers", client.describeCluster().nodes().get().size());
         } catch (ExecutionException | KafkaException e) {
-            health.down(Objects.requireNonNullElse(e.getCause(), e));
+            health.down().withDetail("error", describe(e));
+        } catch (TimeoutException e) {
+            health.down()
+                    .withDetail(
+                            "error",
+                            "The client was not created in time. It may wait for a login service or the DNS."
+                                    + lastFailure);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             health.unknown();
@@ -47,18 +59,34 @@ final class BrokerHealth implements HealthIndicator, AutoCloseable {
         return health.build();
     }
 
-    /** Creates the client at the first check, because its constructor fails while the DNS does not know the brokers. */
-    private synchronized Admin admin() {
-        if (admin == null) {
-            admin = Admin.create(properties);
+    /**
+     * Creates the client at the first check, because its constructor fails while the DNS does not know the brokers.
+     * Uses another thread, because the constructor can wait long for a login service.
+     */
+    private synchronized CompletableFuture<Admin> admin() {
+        if (admin == null || admin.isCompletedExceptionally()) {
+            admin = CompletableFuture.supplyAsync(() -> Admin.create(properties), BrokerHealth::startDaemon)
+                    .whenComplete((created, e) -> lastFailure = e == null ? "" : " Last failure: " + describe(e));
         }
         return admin;
     }
 
+    private static void startDaemon(Runnable task) {
+        Thread thread = new Thread(task, "kafka-txn-health");
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    private static String describe(Throwable wrapper) {
+        Throwable cause = Objects.requireNonNullElse(wrapper.getCause(), wrapper);
+        return Causes.withAll(cause.toString(), cause);
+    }
+
     @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // The client may not exist yet.
     public synchronized void close() {
         if (admin != null) {
-            admin.close(Duration.ZERO);
+            admin.thenAccept(created -> created.close(Duration.ZERO));
         }
     }
 }

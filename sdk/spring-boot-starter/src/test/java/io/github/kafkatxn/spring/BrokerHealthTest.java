@@ -8,8 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.metrics.JmxReporter;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.Status;
 
@@ -57,5 +62,44 @@ class BrokerHealthTest {
                     assertThat(withoutBrokers.getDetails()).containsKeys("error", "bootstrapServers");
                     eventually().until(() -> health(context, "kafkaTxnBrokers").getStatus(), Status.UP::equals);
                 });
+    }
+
+    @Test
+    @WithKafka
+    void healthSaysWhyItsClientCannotBeCreated(ReferenceCluster kafka) {
+        application(kafka, PAY)
+                .withPropertyValues(
+                        "kafka-txn.processors.payments.auto-startup=false",
+                        "spring.kafka.security.protocol=SSL",
+                        "spring.kafka.properties.ssl.truststore.location=missing.jks")
+                .run(context -> eventually()
+                        .untilAsserted(() -> assertThat(
+                                        health(context, "kafkaTxnBrokers").toString())
+                                .contains("DOWN", "NoSuchFileException: missing.jks")));
+    }
+
+    @Test
+    @WithKafka
+    @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+    void healthDoesNotWaitForAPluginThatBlocks(ReferenceCluster kafka) {
+        application(kafka, PAY)
+                .withPropertyValues(
+                        "kafka-txn.processors.payments.auto-startup=false",
+                        "spring.kafka.properties.metric.reporters=" + Blocking.class.getName())
+                .run(context -> {
+                    assertThat(health(context, "kafkaTxnBrokers").toString()).contains("DOWN", "not created in time");
+                    Blocking.MAY_RETURN.complete(null);
+                    eventually().until(() -> health(context, "kafkaTxnBrokers").getStatus(), Status.UP::equals);
+                });
+    }
+
+    /** Blocks the constructor of a client, like a login service that does not respond. */
+    public static final class Blocking extends JmxReporter {
+        static final CompletableFuture<Void> MAY_RETURN = new CompletableFuture<>();
+
+        @Override
+        public void configure(Map<String, ?> configs) {
+            MAY_RETURN.join();
+        }
     }
 }
