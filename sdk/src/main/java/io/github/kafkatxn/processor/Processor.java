@@ -63,7 +63,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
      * DescribeConfigs. If the group does not exist yet, the check verifies only the ACL Describe for it, not Read.
      *
      * @param timeout how long to wait for the brokers in total, from 1 ms to 1 hour. After the timeout or an interrupt,
-     *     a warning names each part that was not checked
+     *     a warning names each part that was not checked. A login at an OAuth token service that fails can take 10 s or
+     *     more in addition
      * @param outputTopics the topics to which the transforms send; the processor knows only its input topics and its
      *     dead-letter topic
      * @return the problems, errors first; empty if there are none
