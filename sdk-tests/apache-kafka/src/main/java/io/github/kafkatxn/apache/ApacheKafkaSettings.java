@@ -166,7 +166,7 @@ public final class ApacheKafkaSettings {
             Set<String> reserved = ServerProperties.RESERVED;
             if (name.isBlank() || reserved.contains(name)) {
                 throw new IllegalArgumentException("brokerProperty " + name + "=" + value
-                        + ": allowed is any property of a Kafka broker but " + String.join(", ", reserved));
+                        + ": it must be any property of a Kafka broker except " + String.join(", ", reserved));
             }
             brokerProperties.put(name, value);
             return this;
@@ -226,7 +226,7 @@ public final class ApacheKafkaSettings {
             SettingChecks.matching("user", name, USER_NAME);
             if (name.equals(SaslUsers.SUPER_USER)) {
                 throw new IllegalArgumentException(
-                        "user " + name + ": allowed is any name but " + name + ", the super user of adminConfig()");
+                        "user " + name + ": it must be any name except " + name + ", the super user of adminConfig()");
             }
             users.put(name, SettingChecks.matching("password of user " + name, password, PASSWORD));
             return authorization();

@@ -81,7 +81,7 @@ final class LeaderLookup {
     private static int leaderId(List<TopicPartitionInfo> partitions, String topic, int partition) {
         if (partition < 0 || partition >= partitions.size()) {
             throw new IllegalArgumentException(
-                    "partition " + partition + " of " + topic + ": allowed is 0 to " + (partitions.size() - 1));
+                    "partition " + partition + " of " + topic + ": it must be from 0 to " + (partitions.size() - 1));
         }
         Node leader = partitions.get(partition).leader();
         return leader == null ? Node.noNode().id() : leader.id();

@@ -52,7 +52,7 @@ final class Nodes implements AutoCloseable {
         return brokers().stream()
                 .filter(node -> node.address().id() == id)
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("broker " + id + ": allowed is one of "
+                .orElseThrow(() -> new IllegalArgumentException("broker " + id + ": it must be one of "
                         + brokers().stream().map(node -> node.address().id()).toList()));
     }
 

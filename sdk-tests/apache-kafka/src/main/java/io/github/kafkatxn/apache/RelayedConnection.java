@@ -87,7 +87,8 @@ final class RelayedConnection {
         while (true) {
             int length = in.readInt();
             if (length < MIN_FRAME || length > MAX_FRAME) {
-                throw new IOException("frame of " + length + " bytes: allowed is " + MIN_FRAME + " to " + MAX_FRAME);
+                throw new IOException(
+                        "frame of " + length + " bytes: it must be from " + MIN_FRAME + " to " + MAX_FRAME);
             }
             ByteBuffer frame = ByteBuffer.allocate(SIZE_BYTES + length).putInt(length);
             in.readFully(frame.array(), SIZE_BYTES, length);

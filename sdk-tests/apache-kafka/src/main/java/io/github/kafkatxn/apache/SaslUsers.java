@@ -53,7 +53,7 @@ final class SaslUsers {
     /** Configuration of a client that logs in as this user. */
     Map<String, Object> clientConfig(String user) {
         if (!passwords.containsKey(user)) {
-            throw new IllegalArgumentException("user " + user + ": allowed is one of " + passwords.keySet());
+            throw new IllegalArgumentException("user " + user + ": it must be one of " + passwords.keySet());
         }
         return Map.of(
                 "security.protocol",

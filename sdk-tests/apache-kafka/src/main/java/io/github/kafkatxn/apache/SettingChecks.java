@@ -9,7 +9,7 @@ final class SettingChecks {
     /** Returns the value if it is between the bounds, both included. */
     static <T extends Comparable<T>> T range(String setting, T value, T min, T max) {
         if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
-            throw new IllegalArgumentException(setting + " " + value + ": allowed is " + min + " to " + max);
+            throw new IllegalArgumentException(setting + " " + value + ": it must be from " + min + " to " + max);
         }
         return value;
     }
@@ -17,7 +17,7 @@ final class SettingChecks {
     /** Returns the value if the whole value matches the pattern. */
     static String matching(String setting, String value, Pattern pattern) {
         if (!pattern.matcher(value).matches()) {
-            throw new IllegalArgumentException(setting + " '" + value + "': allowed is " + pattern);
+            throw new IllegalArgumentException(setting + " '" + value + "': it must match " + pattern);
         }
         return value;
     }

@@ -25,19 +25,19 @@ class ApacheKafkaSettingsTest {
 
     static Stream<Arguments> refused() {
         return Stream.of(
-                refused(settings -> settings.brokers(0), "brokers 0: allowed is 1 to 9"),
-                refused(settings -> settings.brokers(10), "brokers 10: allowed is 1 to 9"),
-                refused(settings -> settings.transactionVersion(3), "transactionVersion 3: allowed is 0 to 2"),
-                refused(settings -> settings.heapMiB(64), "heapMiB 64: allowed is 128 to 65536"),
+                refused(settings -> settings.brokers(0), "brokers 0: it must be from 1 to 9"),
+                refused(settings -> settings.brokers(10), "brokers 10: it must be from 1 to 9"),
+                refused(settings -> settings.transactionVersion(3), "transactionVersion 3: it must be from 0 to 2"),
+                refused(settings -> settings.heapMiB(64), "heapMiB 64: it must be from 128 to 65536"),
                 refused(
                         settings -> settings.startTimeout(Duration.ofMillis(999)),
-                        "startTimeout PT0.999S: allowed is PT1S to PT30M"),
+                        "startTimeout PT0.999S: it must be from PT1S to PT30M"),
                 refused(
                         settings -> settings.brokerProperty("node.id", "7"),
-                        "brokerProperty node.id=7: allowed is any property of a Kafka broker but advertised.listeners, "),
-                refused(settings -> settings.user("admin", "secret"), "user admin: allowed is any name but admin"),
-                refused(settings -> settings.user("a b", "secret"), "user 'a b': allowed is [A-Za-z0-9_-]{1,64}"),
-                refused(settings -> settings.user("alice", "\""), "password of user alice '\"': allowed is "));
+                        "brokerProperty node.id=7: it must be any property of a Kafka broker except advertised.listeners, "),
+                refused(settings -> settings.user("admin", "secret"), "user admin: it must be any name except admin"),
+                refused(settings -> settings.user("a b", "secret"), "user 'a b': it must match [A-Za-z0-9_-]{1,64}"),
+                refused(settings -> settings.user("alice", "\""), "password of user alice '\"': it must match "));
     }
 
     private static Arguments refused(Consumer<ApacheKafkaSettings.Builder> setting, String message) {

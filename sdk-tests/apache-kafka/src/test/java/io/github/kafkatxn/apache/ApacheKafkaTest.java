@@ -57,10 +57,10 @@ class ApacheKafkaTest {
         assertThatThrownBy(() -> kafka.leader("nowhere", 0)).isInstanceOf(UnknownTopicOrPartitionException.class);
         assertThatThrownBy(() -> kafka.leader("single", 1))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("partition 1 of single: allowed is 0 to 0");
+                .hasMessage("partition 1 of single: it must be from 0 to 0");
         assertThatThrownBy(() -> kafka.kill(2))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("broker 2: allowed is one of [1]");
+                .hasMessage("broker 2: it must be one of [1]");
         assertThatThrownBy(() -> kafka.clientConfig("alice"))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("authorization()");

@@ -91,7 +91,7 @@ class AuthorizationTest {
     void unknownUserIsRefused() {
         assertThatThrownBy(() -> kafka.clientConfig("carol"))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("user carol: allowed is one of [admin, alice, bob]");
+                .hasMessage("user carol: it must be one of [admin, alice, bob]");
     }
 
     private static long send(Map<String, Object> connection) throws Exception {

@@ -327,7 +327,7 @@ public final class ClusterSettings {
 
         private static int within(String name, int value, int min, int max) {
             if (value < min || value > max) {
-                throw new IllegalArgumentException(name + " is " + value + ": allowed are " + min + " to " + max);
+                throw new IllegalArgumentException(name + " is " + value + ": it must be from " + min + " to " + max);
             }
             return value;
         }

@@ -74,7 +74,7 @@ final class RunningNodes {
 
     int requireId(int id) {
         if (id < 0 || id >= count) {
-            throw new IllegalArgumentException("node " + id + ": allowed are 0 to " + (count - 1));
+            throw new IllegalArgumentException("node " + id + ": it must be from 0 to " + (count - 1));
         }
         return id;
     }

@@ -45,7 +45,8 @@ final class ClusterPage implements AutoCloseable {
      */
     ClusterPage(ReferenceCluster cluster, String host, String advertised, int port) {
         if (port < 0 || port > MAX_PORT) {
-            throw new IllegalArgumentException("port of the web page is " + port + ": allowed are 0 to " + MAX_PORT);
+            throw new IllegalArgumentException(
+                    "port of the web page is " + port + ": it must be from 0 to " + MAX_PORT);
         }
         this.advertised = advertised;
         this.snapshot = new ClusterSnapshot(cluster);

@@ -92,12 +92,12 @@ class ClusterCommandIT {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-                    --port=0                 | port is 0: allowed are 1 to 65535
-                    --port=65535 --nodes=2   | port of the last node is 65536: allowed are 0 to 65535
-                    --nodes=0                | nodes is 0: allowed are 1 to 100
+                    --port=0                 | port is 0: it must be from 1 to 65535
+                    --port=65535 --nodes=2   | port of the last node is 65536: it must be from 0 to 65535
+                    --nodes=0                | nodes is 0: it must be from 1 to 100
                     --host=no-such-host.test | host no-such-host.test is unknown
                     --topic=a:b              | topic "a:b": use NAME or NAME:PARTITIONS with 1 to 9999 partitions
-                    --ui=70000               | port of the web page is 70000: allowed are 0 to 65535
+                    --ui=70000               | port of the web page is 70000: it must be from 0 to 65535
                     --data=pom.xml           | cannot create the data folder pom.xml: a file has this name
                     --ports=1                | Unknown option: '--ports=1'
                     """)

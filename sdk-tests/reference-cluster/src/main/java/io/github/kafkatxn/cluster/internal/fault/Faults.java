@@ -94,7 +94,7 @@ public final class Faults implements FaultPlan, RequestInterceptor {
     @Override
     public FaultRule isolateNode(int node) {
         if (node < 0 || node >= nodes) {
-            throw new IllegalArgumentException("node " + node + ": allowed are 0 to " + (nodes - 1));
+            throw new IllegalArgumentException("node " + node + ": it must be from 0 to " + (nodes - 1));
         }
         return isolatedNodes.isolate(node);
     }

@@ -40,7 +40,7 @@ abstract class SelectionBuilder<S extends Selection<S>> implements Selection<S> 
     @Override
     public final S node(int node) {
         if (node < 0 || node >= nodes) {
-            throw new IllegalArgumentException("node " + node + ": allowed are 0 to " + (nodes - 1));
+            throw new IllegalArgumentException("node " + node + ": it must be from 0 to " + (nodes - 1));
         }
         return and("node " + node, received -> received.node() == node);
     }

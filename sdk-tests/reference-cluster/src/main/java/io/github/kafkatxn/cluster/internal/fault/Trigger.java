@@ -24,7 +24,7 @@ record Trigger(int first, int last) {
 
     private static int positive(String name, int value) {
         if (value < 1) {
-            throw new IllegalArgumentException(name + "(" + value + "): allowed is 1 or more");
+            throw new IllegalArgumentException(name + "(" + value + "): it must be 1 or more");
         }
         return value;
     }

@@ -102,7 +102,7 @@ public final class NodeSettings {
             long max = name.startsWith("log.message.timestamp.") ? Long.MAX_VALUE : Integer.MAX_VALUE;
             long number = parse(name, value);
             if (number < min || number > max) {
-                throw new IllegalArgumentException(name + " is " + value + ": allowed is " + min + " to " + max);
+                throw new IllegalArgumentException(name + " is " + value + ": it must be from " + min + " to " + max);
             }
         }
     }

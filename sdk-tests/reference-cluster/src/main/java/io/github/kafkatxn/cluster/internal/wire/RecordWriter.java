@@ -72,7 +72,7 @@ public final class RecordWriter {
         byte[] bytes = Utils.utf8(value);
         if (bytes.length > Short.MAX_VALUE) {
             throw new IllegalArgumentException(
-                    "a name has " + bytes.length + " bytes: allowed are 0 to " + Short.MAX_VALUE);
+                    "a name has " + bytes.length + " bytes: it must be from 0 to " + Short.MAX_VALUE);
         }
         return int16((short) bytes.length).raw(bytes);
     }
