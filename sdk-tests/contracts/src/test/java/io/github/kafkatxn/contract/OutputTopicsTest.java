@@ -35,6 +35,7 @@ import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The configuration of an output topic is unusual, or changes while a processor runs. */
 @WithKafka
@@ -302,15 +304,17 @@ class OutputTopicsTest {
         assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactlyInAnyOrder("first", "second");
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     @SuppressWarnings("unchecked") // The class of the list has no type argument.
-    void theElementsOfAListSerdeAreConfigured(ReferenceCluster kafka) {
+    void theElementsOfAListSerdeAreConfigured(boolean fromParts, ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1");
         kafka.produce("in", null, "text");
-        Topic<String, List<List<String>>> lists = Topic.of(
-                "out",
-                Serdes::String,
-                () -> Serdes.ListSerde(ArrayList.class, Serdes.ListSerde(ArrayList.class, Serdes.String())));
+        Topic<String, List<List<String>>> lists = Topic.of("out", Serdes::String, () -> {
+            Serde<List<List<String>>> serde =
+                    Serdes.ListSerde(ArrayList.class, Serdes.ListSerde(ArrayList.class, Serdes.String()));
+            return fromParts ? Serdes.serdeFrom(serde.serializer(), serde.deserializer()) : serde;
+        });
         try (var processor = builder(kafka)
                 .producerProperty("serializer.encoding", "UTF-16BE")
                 .on(IN, (input, outputs) -> outputs.send(lists, null, List.of(List.of(input.value()))))

@@ -158,7 +158,8 @@ public final class TopicSerdes implements AutoCloseable {
      * the innermost element serde.
      */
     private void configure(Serde<?> serde, boolean isKey) {
-        if (serde instanceof Serdes.ListSerde<?>) {
+        // Serdes.serdeFrom returns a WrapperSerde, which only passes the call to its two parts.
+        if (serde instanceof Serdes.ListSerde<?> || serde.getClass() == Serdes.WrapperSerde.class) {
             RecordData.configure(serde.serializer(), properties, isKey);
             Deserializer<?> deserializer = serde.deserializer();
             while (deserializer instanceof ListDeserializer<?> list && list.innerDeserializer() != null) {
