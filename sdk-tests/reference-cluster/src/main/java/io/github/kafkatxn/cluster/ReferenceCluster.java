@@ -163,8 +163,12 @@ public final class ReferenceCluster implements AutoCloseable {
      *
      * @param a the id of one node
      * @param b the id of the other node
+     * @throws IllegalArgumentException if both ids are the same
      */
     public synchronized void disconnectNodes(int a, int b) {
+        if (a == b) {
+            throw new IllegalArgumentException("both ids are " + a + ": name two different nodes");
+        }
         nodes.require(a).cut(nodes.requireId(b));
         nodes.require(b).cut(a);
     }

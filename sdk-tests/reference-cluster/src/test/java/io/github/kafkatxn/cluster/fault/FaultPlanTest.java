@@ -204,6 +204,7 @@ class FaultPlanTest {
                 .hasMessageContaining("Fetch has the class FetchRequestData, not EndTxnRequestData");
         assertThatThrownBy(() -> faults.on(ApiKey.END_TXN).answerAsOfNow()).hasMessageContaining("not for EndTxn");
         assertThatThrownBy(() -> faults.on(ApiKey.END_TXN).times(0)).hasMessageContaining("1 or more");
+        assertThatThrownBy(() -> cluster.disconnectNodes(0, 0)).hasMessageContaining("two different nodes");
         assertThat(faults.rules()).isEmpty();
         cluster.faults().clear();
     }
