@@ -323,8 +323,9 @@ public final class ProcessorBuilder<P extends Processor> {
     /**
      * For a {@link ShareProcessor}: accepts a cluster that cannot include share acknowledgements in a transaction
      * (KIP-1289). The processor then commits the outputs first and acknowledges the records afterwards. If the
-     * acknowledgement fails, a record is processed again and its outputs exist twice. Without this option the processor
-     * refuses to start on such a cluster.
+     * acknowledgement fails, a record is processed again and its outputs exist twice. If the outcome of a commit is
+     * unknown, the processor sends the outputs again, so they can exist several times. Without this option the
+     * processor refuses to start on such a cluster.
      *
      * @return this
      */

@@ -5,7 +5,8 @@ import java.util.Objects;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * A failed call: its category, the action that the caller must take, and the exception.
+ * A failed call: its category, the action that the caller must take, and the exception. Later versions can add
+ * components to this record.
  *
  * @param operation the call or step that failed
  * @param category the category of KIP-1050

@@ -7,7 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of one processor in this instance. Each start resets all values.
+ * A snapshot of one processor in this instance. Each start resets all values. Later versions can add components to this
+ * record.
  *
  * @param state the state
  * @param stopReason the kind and message of the {@code StopReason} if the processor has failed, otherwise null
