@@ -18,6 +18,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Thread-safe. Several clusters can share a clock.
  */
 public final class ManualClock implements InstantSource {
+    private static final Duration LONGEST_STEP = Duration.ofDays(100_000);
+
     private final List<AttachedCluster> clusters = new CopyOnWriteArrayList<>();
     private final AtomicLong millis;
 
@@ -40,11 +42,13 @@ public final class ManualClock implements InstantSource {
      * Moves the clock forward. When this method returns, all running nodes have run the timers that were due. Requests
      * that these timers send to other nodes may still be on their way.
      *
-     * @param step the time to add, not negative; a periodic task runs only once in a step, however long the step is
+     * @param step the time to add, from 0 to 100,000 days; a periodic task runs only once in a step, however long the
+     *     step is
      */
     public void advance(Duration step) {
-        if (step.isNegative()) {
-            throw new IllegalArgumentException("the clock cannot go back: " + step);
+        if (step.isNegative() || step.compareTo(LONGEST_STEP) > 0) {
+            throw new IllegalArgumentException(
+                    "step=" + step + " must be from 0 to " + LONGEST_STEP.toDays() + " days");
         }
         millis.accumulateAndGet(step.toMillis(), Math::addExact);
         clusters.forEach(AttachedCluster::notifyListeners);
