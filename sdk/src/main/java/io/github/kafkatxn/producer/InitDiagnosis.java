@@ -53,11 +53,12 @@ final class InitDiagnosis {
         return quarter.compareTo(LIMIT) < 0 ? quarter : LIMIT;
     }
 
-    static InitDiagnosis of(ProducerSettings settings, Deadline call) {
+    /** {@return the diagnosis of an init that has timed out, or that the coordinator has rejected} */
+    static InitDiagnosis of(ProducerSettings settings, Deadline call, boolean timedOut) {
         // With the interrupt flag set, every wait would end immediately.
         boolean interrupted = Thread.interrupted();
         try {
-            return ask(settings, call);
+            return ask(settings, call, timedOut);
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
@@ -65,13 +66,13 @@ final class InitDiagnosis {
         }
     }
 
-    private static InitDiagnosis ask(ProducerSettings settings, Deadline call) {
+    private static InitDiagnosis ask(ProducerSettings settings, Deadline call, boolean timedOut) {
         Object servers = settings.properties().get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
         Deadline deadline = call.within(LIMIT);
         try {
             Admin admin = Admin.create(adminProperties(settings, deadline));
             try {
-                return askBrokers(admin, servers, settings, deadline);
+                return askBrokers(admin, servers, settings, deadline, timedOut);
             } finally {
                 admin.close(Duration.ZERO);
             }
@@ -83,7 +84,7 @@ final class InitDiagnosis {
     }
 
     private static InitDiagnosis askBrokers(
-            Admin admin, @Nullable Object servers, ProducerSettings settings, Deadline deadline) {
+            Admin admin, @Nullable Object servers, ProducerSettings settings, Deadline deadline, boolean timedOut) {
         // Send these requests first and read their responses later, because the coordinator lookup can take long.
         KafkaFuture<Collection<Node>> brokers = admin.describeCluster().nodes();
         Future<Config> config = brokers.toCompletionStage()
@@ -100,7 +101,7 @@ final class InitDiagnosis {
         }
         Collection<Node> nodes = get(brokers, deadline);
         String ofCoordinator = "coordinator of " + settings.transactionalId() + ": " + coordinator.description();
-        String reachable = coordinator.found()
+        String reachable = timedOut && coordinator.found()
                 ? " If the coordinator does not answer, check its address (advertised.listeners of the brokers)."
                 : "";
         if (nodes != null && !nodes.isEmpty()) {

@@ -17,6 +17,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.errors.InvalidTimestampException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
@@ -161,7 +163,9 @@ final class PendingBatch {
 
     /** Ends the batch after a permanent error. Removes the advice to abort, because the caller has no transaction. */
     void reject(TxnError error) {
-        String next = error.recordLevel() ? " Next: change the record, or " : " Next: change ";
+        boolean adviceNamesRecord =
+                error.cause() instanceof InvalidRecordException || error.cause() instanceof InvalidTimestampException;
+        String next = error.recordLevel() && !adviceNamesRecord ? " Next: change the record, or " : " Next: change ";
         // The caller of a pool has no transaction to abort, and no input record for a dead letter.
         String message =
                 error.message().replaceFirst(" Next: .*?change ", next).replaceFirst("; write a dead letter [^.]*", "");

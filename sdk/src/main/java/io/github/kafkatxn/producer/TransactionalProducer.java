@@ -372,7 +372,7 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
         }
         boolean unclear = failure instanceof TimeoutException || ProducerCore.isPlainKafkaException(failure);
         if (unclear && current.state() != ProducerState.CLOSED) {
-            InitDiagnosis diagnosis = InitDiagnosis.of(settings, deadline);
+            InitDiagnosis diagnosis = InitDiagnosis.of(settings, deadline, failure instanceof TimeoutException);
             waitsForMarkers = diagnosis.waitsForMarkers;
             error = error.withDetail(diagnosis.text);
         }

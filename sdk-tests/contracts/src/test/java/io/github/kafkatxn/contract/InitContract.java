@@ -31,7 +31,9 @@ abstract class InitContract extends ProducerContract {
 
         assertThat(error.action()).isEqualTo(Action.STOP);
         assertThat(error.category()).isEqualTo(ErrorCategory.INVALID_CONFIGURATION);
-        assertThat(error.message()).contains("transaction.timeout.ms=86400001", "transaction.max.timeout.ms=");
+        assertThat(error.message())
+                .contains("transaction.timeout.ms=86400001", "transaction.max.timeout.ms=")
+                .doesNotContain("advertised.listeners");
         assertThat(error(producer.recreate()).action()).as("another producer").isEqualTo(Action.STOP);
     }
 

@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
@@ -145,6 +146,11 @@ class PoolResultsTest extends ProducerContract {
                     .contains("Next: change the record, or the limits")
                     .doesNotContain("dead letter");
             assertThat(send(pool, LONG, "no spaces", "a")).asString().contains("Next: change the name of the topic");
+            NewTopic compacted = new NewTopic("compacted", 1, (short) 1).configs(Map.of("cleanup.policy", "compact"));
+            assertThat(probe().admin().createTopics(List.of(compacted)).all()).succeedsWithin(LONG);
+            assertThat(pool.run(LONG, batch -> batch.send(new ProducerRecord<>("compacted", "a"))))
+                    .asString()
+                    .contains("Next: change the key of the record");
         }
     }
 

@@ -37,6 +37,20 @@ class PreflightTest {
                         problem -> assertThat(problem).contains("weak has min.insync.replicas=1"));
     }
 
+    @Test
+    @WithKafka
+    void anInvalidTopicNameIsNotReportedAsAMissingTopic(ReferenceCluster kafka) {
+        kafka.createTopics("orders");
+        var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "payments")
+                .on(Topic.of("orders", Serdes::String, Serdes::String), (order, outputs) -> {})
+                .build();
+
+        assertThat(processor.preflight(Duration.ofSeconds(60), List.of("no spaces")))
+                .singleElement()
+                .asString()
+                .contains("ERROR", "'no spaces' is invalid");
+    }
+
     private static NewTopic topic(String name, int replicas, int inSync) {
         return new NewTopic(name, 1, (short) replicas).configs(Map.of("min.insync.replicas", Integer.toString(inSync)));
     }

@@ -144,7 +144,11 @@ public final class Preflight {
             return described;
         } catch (AuthorizationException e) {
             missingAcl(operation, "the topic " + topic);
-        } catch (UnknownTopicOrPartitionException | InvalidTopicException e) {
+        } catch (InvalidTopicException e) {
+            report(
+                    Severity.ERROR,
+                    "The topic name '" + topic + "' is invalid. Use 1 to 249 letters, digits, '.', '_' and '-'");
+        } catch (UnknownTopicOrPartitionException e) {
             report(Severity.ERROR, "The topic " + topic + " does not exist. Create it, or correct the name");
         }
         return Optional.empty();
