@@ -33,6 +33,9 @@ final class Settings {
     /** The longest time that fits into a {@code long} of nanoseconds, rounded down. */
     private static final Duration LONGEST = Duration.ofDays(100_000);
 
+    /** Leaves room in a transactional id for the numbers of the lane and the producer. */
+    private static final int MAX_NAME_LENGTH = 9_990;
+
     /** Properties of consumers that are configured for the whole share group on the broker. */
     private static final Map<String, String> SHARE_GROUP_CONFIGS = Map.of(
             ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "share.auto.offset.reset",
@@ -297,6 +300,10 @@ final class Settings {
                 + (instance == null
                         ? Uuid.randomUuid().toString()
                         : URLEncoder.encode(instance, StandardCharsets.UTF_8));
+        require(
+                name.length() <= MAX_NAME_LENGTH,
+                "the group id and the URL-encoded instance name need " + name.length()
+                        + " characters of the transactional id, and may need at most " + MAX_NAME_LENGTH);
         ProducerSettings.Builder producer = ProducerSettings.builder()
                 .transactionalId(name)
                 .properties(properties)

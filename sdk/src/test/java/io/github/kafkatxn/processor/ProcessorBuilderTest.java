@@ -152,6 +152,20 @@ class ProcessorBuilderTest {
     }
 
     @Test
+    void theInstanceNameMustLeaveRoomForTheNumbersOfLaneAndProducer() {
+        ProcessorBuilder<?> builder = builder("localhost:9092").lanes(1000);
+        int room = 10_000 - builder.groupId.length() - 1;
+
+        assertThatThrownBy(builder.instance("x".repeat(room))::build)
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContainingAll("instance name", "9990");
+        assertThat(Settings.of(builder.instance("x".repeat(room - 10)))
+                        .producer(999, 1)
+                        .transactionalId())
+                .endsWith("x/999/1");
+    }
+
+    @Test
     void theGroupIdMustNotComeFromAConfigProvider() {
         assertThatThrownBy(() -> ExactlyOnceProcessor.builder("localhost:9092", "${file:/etc/kafka.properties:group}")
                         .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {})
