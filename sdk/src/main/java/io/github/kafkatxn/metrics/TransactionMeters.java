@@ -110,7 +110,7 @@ final class TransactionMeters {
         positionResets = meters.counter(
                 "kafka.txn.position.resets", "partitions", "Positions that no longer existed in the log");
         possibleDuplicates = meters.counter(
-                "kafka.txn.possible.duplicates", "records", "Committed input records that may be delivered again");
+                "kafka.txn.possible.duplicates", "records", "Input records whose outputs may exist twice");
     }
 
     void remove() {

@@ -12,7 +12,7 @@ import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a processor has stopped.
+ * Why a processor has stopped. Later versions can add components to this record.
  *
  * @param kind the kind of reason
  * @param message what happened, and what to change before the next start

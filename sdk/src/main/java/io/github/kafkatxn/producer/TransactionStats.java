@@ -3,7 +3,7 @@ package io.github.kafkatxn.producer;
 import java.time.Duration;
 
 /**
- * The size and duration of a transaction.
+ * The size and duration of a transaction. Later versions can add components to this record.
  *
  * @param records how many records were sent in it
  * @param inputPartitions number of partitions whose input offsets were added

@@ -1,7 +1,8 @@
 package io.github.kafkatxn.result;
 
 /**
- * A problem that the preflight check of a processor has found in the cluster.
+ * A problem that the preflight check of a processor has found in the cluster. Later versions can add components to this
+ * record.
  *
  * @param severity whether the processor can work despite the problem
  * @param message names the topic, ACL or setting, and says what to change
