@@ -307,12 +307,15 @@ final class Lane {
     <T> T createClient(Map<String, ?> properties, Supplier<T> constructor) throws InterruptedException {
         while (true) {
             try {
-                return Bootstrap.create(properties, constructor);
+                synchronized (processor.consumerCreation) {
+                    if (stop.isRequested()) {
+                        throw new InterruptedException("the processor stops");
+                    }
+                    return Bootstrap.create(properties, constructor);
+                }
             } catch (KafkaException e) {
                 Throwable cause = ClientCreationException.from("consumer", e);
-                if (!backoff.waitBeforeRetry(ErrorClassifier.classify(Operation.INIT, cause, Condition.NEW))) {
-                    throw new InterruptedException("the processor stops");
-                }
+                backoff.waitBeforeRetry(ErrorClassifier.classify(Operation.INIT, cause, Condition.NEW));
             }
         }
     }

@@ -38,6 +38,10 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     final AdminQueries cluster;
     final ClusterCheck check;
     final List<Lane> lanes;
+
+    /** Held while a lane creates a consumer. Kafka runs one login at a time, and a stop must not wait for all. */
+    final Object consumerCreation = new Object();
+
     private final AtomicInteger openLanes;
     private final AtomicBoolean started = new AtomicBoolean();
     private final AtomicReference<@Nullable StopReason> reason = new AtomicReference<>();

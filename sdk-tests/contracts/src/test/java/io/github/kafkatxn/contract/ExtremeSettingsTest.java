@@ -7,6 +7,7 @@ import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.StopReason;
+import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionListener;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -35,6 +37,7 @@ import org.apache.kafka.clients.producer.RoundRobinPartitioner;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
+import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.metrics.JmxReporter;
 import org.apache.kafka.common.security.authenticator.AbstractLogin.DefaultLoginCallbackHandler;
@@ -372,6 +375,41 @@ class ExtremeSettingsTest extends ProcessorContract {
     }
 
     /** The lane first commits the position at which it starts. */
+    @Test
+    void aStopDoesNotWaitForTheLoginsOfAllLanes() {
+        Topics topics = topics(1);
+        SlowLogin.Attempts attempts = new SlowLogin.Attempts(new AtomicInteger(), new CompletableFuture<>());
+        Processor processor = start(withDefaults(topics)
+                .lanes(4)
+                .consumerProperty("security.protocol", "SASL_PLAINTEXT")
+                .consumerProperty("sasl.mechanism", "PLAIN")
+                .consumerProperty("sasl.jaas.config", PlainLoginModule.class.getName() + " required;")
+                .consumerProperty("sasl.login.callback.handler.class", SlowLogin.class.getName())
+                .consumerProperty(SlowLogin.ATTEMPTS, attempts)
+                .on(topics.input(), topics.copy()));
+        eventually("the first login").until(() -> attempts.begun().get() > 0);
+
+        processor.stop();
+        attempts.mayFail().complete(null);
+
+        assertThat(awaitStop(processor).kind()).isEqualTo(Kind.REQUESTED);
+        assertThat(attempts.begun()).hasValue(1);
+    }
+
+    public static final class SlowLogin extends DefaultLoginCallbackHandler {
+        static final String ATTEMPTS = "test.attempts";
+
+        record Attempts(AtomicInteger begun, CompletableFuture<Void> mayFail) {}
+
+        @Override
+        public void configure(Map<String, ?> configs, String mechanism, List<AppConfigurationEntry> entries) {
+            Attempts attempts = (Attempts) Objects.requireNonNull(configs.get(ATTEMPTS));
+            attempts.begun().incrementAndGet();
+            attempts.mayFail().join();
+            throw new NetworkException("the token service is unavailable");
+        }
+    }
+
     @Test
     void aLongCommitIntervalDoesNotDelayTheFirstRecord() {
         Topics topics = topics(1);
