@@ -86,6 +86,8 @@ class OutagesTest {
                 new SQLException("table does not have a replica identity and publishes updates", "55000"),
                 new SQLException("cached plan must not change result type", "0A000"),
                 new SQLException("canceling statement due to statement timeout", "57014"),
+                new SQLException("terminating connection due to idle-in-transaction timeout", "25P03"),
+                new SQLException("terminating connection due to transaction timeout", "25P04"),
                 new SQLException("the database system is starting up", "57P03"));
     }
 

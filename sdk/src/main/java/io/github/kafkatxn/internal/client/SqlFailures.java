@@ -25,6 +25,8 @@ public final class SqlFailures {
             "57014", // a statement timeout of PostgreSQL
             "70100", // a statement timeout of MySQL
             "25006", // read-only, as during a failover
+            "25P03", // PostgreSQL has ended the session after idle_in_transaction_session_timeout
+            "25P04", // the same after transaction_timeout
             "26000", // PgBouncer has changed the server connection of a prepared statement
             "42P05"); // the same
 
