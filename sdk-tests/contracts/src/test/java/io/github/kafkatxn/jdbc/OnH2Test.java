@@ -369,6 +369,24 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
+    void theRelayNamesItsOwnLimitIfAnInstanceWithAHigherOneHasStoredTheRow(ReferenceCluster kafka) throws Exception {
+        Outbox active = shop.outbox(shop.database);
+        shop.send(active, List.of("a"));
+        shop.valuesUntil(shop.payments, "a");
+        try (Outbox generous = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
+                .property("max.request.size", 5_000_000)
+                .takeoverAfter(Duration.ofHours(1))
+                .start()) {
+            shop.send(generous, shop.payments, List.of("x".repeat(2_000_000)), List.of());
+
+            assertThat(await().atMost(Shop.TIMEOUT)
+                            .until(active::failure, Optional::isPresent)
+                            .orElseThrow())
+                    .hasMessageContainingAll("max.request.size", "Increase that property of the outbox");
+        }
+    }
+
+    @Test
     void theOutboxSendsNoUncommittedRowWithReadUncommitted() throws Exception {
         try (HikariDataSource dirty = new HikariDataSource()) {
             dirty.setJdbcUrl(shop.pool.getJdbcUrl());

@@ -299,11 +299,14 @@ final class OutboxRelay {
         if (!missing && !error.recordLevel()) {
             return "";
         }
-        return " All later rows wait. "
-                + (missing
-                        ? "Check that the brokers respond. If the topic or the partition does not exist, create it."
-                        : "Make the topic accept the record.")
-                + " Delete the row only if its record must never be sent.";
+        String change = "Make the topic accept the record.";
+        if (missing) {
+            change = "Check that the brokers respond. If the topic or the partition does not exist, create it.";
+        } else if (message.contains(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
+                || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
+            change = "Increase that property of the outbox in all instances.";
+        }
+        return " All later rows wait. " + change + " Delete the row only if its record must never be sent.";
     }
 
     private void failed(Throwable cause) {
