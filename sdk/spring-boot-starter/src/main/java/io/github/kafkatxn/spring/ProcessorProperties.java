@@ -93,6 +93,9 @@ public record ProcessorProperties(
         }
         // Spring Boot binds any class, whatever the type argument is.
         for (Class<?> type : outageExceptions) {
+            if (type == null) {
+                throw new IllegalArgumentException("outage-exceptions contains an empty entry");
+            }
             if (!Throwable.class.isAssignableFrom(type)) {
                 throw new IllegalArgumentException(
                         "outage-exceptions=" + type.getName() + " must be an exception class");

@@ -64,6 +64,7 @@ class ConfigurationTest {
             parallelism=0                            | parallelism=0
             order=none                               | needs the property parallelism
             outage-exceptions=java.lang.String       | must be an exception class
+            outage-exceptions=java.io.IOException,   | outage-exceptions contains an empty entry
             max-attempts=0                           | maxAttempts=0
             max-deliveries=1                         | maxDeliveries=1
             commit-interval=1h                       | commitInterval=PT1H
