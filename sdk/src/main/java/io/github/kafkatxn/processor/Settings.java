@@ -302,8 +302,8 @@ final class Settings {
                         : URLEncoder.encode(instance, StandardCharsets.UTF_8));
         require(
                 name.length() <= MAX_NAME_LENGTH,
-                "the group id and the URL-encoded instance name need " + name.length()
-                        + " characters of the transactional id, and may need at most " + MAX_NAME_LENGTH);
+                "the group id and the URL-encoded instance name have " + name.length()
+                        + " characters together, and the maximum is " + MAX_NAME_LENGTH + ". Shorten one of them");
         ProducerSettings.Builder producer = ProducerSettings.builder()
                 .transactionalId(name)
                 .properties(properties)

@@ -72,7 +72,7 @@ final class TransactionEnd<K, V> {
     TxnError wrongState(Operation operation, ProducerState state) {
         TxnError error = UsageErrors.wrongState(operation, state);
         return inDoubt && !error.inDoubt()
-                ? UsageErrors.inDoubt(error.withDetail("(the transaction may be committed)"))
+                ? UsageErrors.inDoubt(error.withDetail("The transaction may be committed."))
                 : error;
     }
 

@@ -82,8 +82,8 @@ public record TxnError(
      * @return the copy
      */
     public TxnError withDetail(String detail) {
-        return new TxnError(
-                operation, category, action, cause, partitions, inDoubt, recordLevel, message + " " + detail);
+        String longer = message + (message.endsWith(".") ? " " : ". ") + detail;
+        return new TxnError(operation, category, action, cause, partitions, inDoubt, recordLevel, longer);
     }
 
     /** {@return the message without the next step} Use it if your code takes this step itself. */
