@@ -104,6 +104,7 @@ final class Lane {
         int started = 0;
         RUNNING.incrementAndGet();
         try {
+            outputTopics.open();
             for (int i = 0; i < PRODUCERS; i++) {
                 loops.add(new CommitLoop(this, i));
             }

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.producer.Partitioner;
 import org.apache.kafka.common.Cluster;
@@ -32,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 final class OutputTopics implements AutoCloseable {
     private final Lane lane;
 
-    private final @Nullable Partitioner partitioner;
+    /** Set before the lane starts its other threads. */
+    private @Nullable Partitioner partitioner;
 
     /** The topics that exist, with the numbers of their partitions. */
     private final Map<String, Integer> existing = new ConcurrentHashMap<>();
@@ -41,7 +41,6 @@ final class OutputTopics implements AutoCloseable {
     /** The number of partitions of each topic, as known to the producer that has last sent to it. */
     private final Map<String, Integer> lastPartitionCounts = new ConcurrentHashMap<>();
 
-    private final AtomicBoolean closed = new AtomicBoolean();
     private final AtomicInteger partitionChanges = new AtomicInteger();
     /** The cached metadata of each topic for the partitioner; guarded by the partitioner. */
     private final Map<String, Cluster> clusters = new HashMap<>();
@@ -69,7 +68,11 @@ final class OutputTopics implements AutoCloseable {
 
     OutputTopics(Lane lane) {
         this.lane = lane;
-        this.partitioner = lane.settings.newPartitioner();
+    }
+
+    /** Creates the partitioner. A processor that is never started thus has nothing to close. */
+    void open() {
+        partitioner = lane.settings.newPartitioner();
     }
 
     /** {@return the number of partitions of all topics to which the transforms have sent outputs} */
@@ -241,8 +244,6 @@ final class OutputTopics implements AutoCloseable {
 
     @Override
     public void close() {
-        if (closed.compareAndSet(false, true)) {
-            Utils.closeQuietly(partitioner, "partitioner");
-        }
+        Utils.closeQuietly(partitioner, "partitioner");
     }
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +48,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     private final AtomicReference<@Nullable StopReason> reason = new AtomicReference<>();
 
     Processor(Settings settings) {
+        // A wrong configuration of the partitioner must fail build(), not the start.
+        Utils.closeQuietly(settings.newPartitioner(), "partitioner");
         this.settings = settings;
         this.stop = new StopSignal(settings.shutdownTimeout);
         this.cluster = new AdminQueries(settings, stop);
@@ -243,7 +246,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
             return Optional.empty();
         }
         for (Lane lane : lanes) {
-            Duration left = timeout.minusNanos(System.nanoTime() - start);
+            Duration left = timeout.isNegative() ? Duration.ZERO : timeout.minusNanos(System.nanoTime() - start);
             if (!started.get() || !lane.awaitEnd(Collections.min(List.of(left, stop.remaining())))) {
                 break;
             }
@@ -269,11 +272,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     @Override
     public final void close() {
         stop();
-        if (!started.get()) {
-            lanes.forEach(lane -> lane.outputTopics.close());
-            return;
-        }
-        if (lanes.stream().anyMatch(Lane::isCurrentThread)) {
+        if (!started.get() || lanes.stream().anyMatch(Lane::isCurrentThread)) {
             return;
         }
         try {

@@ -147,7 +147,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> deadLetterTopic(String topic) {
-        this.deadLetterTopic = topic;
+        this.deadLetterTopic = Objects.requireNonNull(topic, "deadLetterTopic");
         return this;
     }
 

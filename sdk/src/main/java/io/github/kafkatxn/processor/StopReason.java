@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
 
-    /** Kinds of reasons. */
+    /** Kinds of reasons. Later versions can add constants. */
     public enum Kind {
         /**
          * The application called {@code stop} or {@code close}, the JVM shuts down, or a thread of the processor was

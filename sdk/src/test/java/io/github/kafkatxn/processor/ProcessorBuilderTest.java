@@ -166,6 +166,16 @@ class ProcessorBuilderTest {
     }
 
     @Test
+    void aNegativeTimeoutDoesNotWaitForAStop() throws InterruptedException {
+        Processor processor = builder("localhost:9092").build();
+        processor.close();
+
+        assertThat(processor.awaitStop(Duration.ofSeconds(Long.MIN_VALUE)))
+                .map(StopReason::isRequested)
+                .contains(true);
+    }
+
+    @Test
     void theGroupIdMustNotComeFromAConfigProvider() {
         assertThatThrownBy(() -> ExactlyOnceProcessor.builder("localhost:9092", "${file:/etc/kafka.properties:group}")
                         .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {})

@@ -232,7 +232,7 @@ class ExtremeSettingsTest extends ProcessorContract {
     }
 
     @Test
-    void aProcessorThatWasNeverStartedClosesEachPartitionerOnce() {
+    void partitionersAreOpenOnlyWhileTheProcessorRuns() {
         Topics topics = topics(1);
         AtomicInteger open = new AtomicInteger();
         Processor processor = withDefaults(topics)
@@ -241,7 +241,10 @@ class ExtremeSettingsTest extends ProcessorContract {
                 .producerProperty(CountedPartitioner.OPEN, open)
                 .on(topics.input(), topics.copy())
                 .build();
+        assertThat(open).hasValue(0);
 
+        processor.start();
+        eventually("a partitioner for each lane").until(() -> open.get() == 2);
         processor.close();
         processor.close();
 
