@@ -16,6 +16,8 @@ import org.apache.kafka.clients.CommonClientConfigs;
  * Builds processors. Each source overrides the one before: {@code spring.kafka.*}, definition, properties, customizers.
  */
 final class ProcessorFactory {
+    /** The maximum of {@link ProcessorBuilder#shutdownTimeout}. */
+    private static final Duration LONGEST_PHASE = Duration.ofDays(100_000);
 
     private final ClientProperties clients;
     private final GroupIds groupIds;
@@ -68,7 +70,8 @@ final class ProcessorFactory {
     private Duration shutdownTimeout(ProcessorProperties properties) {
         Duration given = properties.shutdownTimeout();
         if (given == null) {
-            return Duration.ofMillis(Math.max(1, shutdownPhase.toMillis() * 4 / 5));
+            Duration phase = shutdownPhase.compareTo(LONGEST_PHASE) < 0 ? shutdownPhase : LONGEST_PHASE;
+            return Duration.ofMillis(Math.max(1, phase.toMillis() * 4 / 5));
         }
         if (given.compareTo(shutdownPhase) > 0) {
             throw new IllegalArgumentException("shutdown-timeout=" + given

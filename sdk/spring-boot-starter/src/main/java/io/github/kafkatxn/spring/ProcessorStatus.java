@@ -32,7 +32,7 @@ public record ProcessorStatus(
         Map<String, Long> positions,
         List<PreflightProblem> preflight) {
 
-    /** The states of a processor. */
+    /** The states of a processor. Later versions can add constants. */
     public enum State {
         /** The processor waits for the brokers or for its topics. */
         STARTING,

@@ -91,6 +91,14 @@ class ConfigurationTest {
         assertFails(application(PAY).withPropertyValues(PREFIX + property), message);
     }
 
+    @Test
+    @WithKafka
+    void aShutdownPhaseMayExceedTheLongestShutdownTimeout(ReferenceCluster kafka) {
+        application(kafka, PAY)
+                .withPropertyValues("spring.lifecycle.timeout-per-shutdown-phase=999999d")
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
     /** With these values, each poll of a share consumer could wait half a second for one record. */
     @Test
     void theFetchSettingsOfListenersDoNotApplyToAShareGroup() {
