@@ -126,9 +126,7 @@ final class BatchQueue {
      */
     synchronized @Nullable PendingBatch take(Duration usual) {
         while (!isStopped()) {
-            if (busyWithFailed.remove(Thread.currentThread())) {
-                notify();
-            }
+            leaveFailedBatchesToOthers();
             PendingBatch batch = poll(usual);
             if (batch == null) {
                 try {
@@ -141,6 +139,13 @@ final class BatchQueue {
             }
         }
         return null;
+    }
+
+    /** The calling producer no longer counts as busy with a failed batch. */
+    private void leaveFailedBatchesToOthers() {
+        if (busyWithFailed.remove(Thread.currentThread())) {
+            notify();
+        }
     }
 
     private @Nullable PendingBatch poll(Duration usual) {
@@ -204,6 +209,7 @@ final class BatchQueue {
     void cannotConnect(String transactionalId, TxnError error) {
         boolean first;
         synchronized (this) {
+            leaveFailedBatchesToOthers();
             first = connectFailure == null && !isStopped();
             connectFailure = error;
             all().forEach(batch -> batch.failed(error));

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -33,6 +34,24 @@ class BatchQueueTest {
 
         assertThat(Stream.generate(() -> queue.take(Duration.ZERO)).limit(4))
                 .containsExactly(otherTopic, repeated, untried, alsoRepeated);
+    }
+
+    @Test
+    void aProducerThatCannotConnectLeavesTheFailedBatchesToOthers() {
+        BatchQueue queue = new BatchQueue(2, "localhost:1");
+        PendingBatch second = batch("slow");
+        queue.addAgain(batch("slow"));
+        queue.take(Duration.ZERO);
+        queue.addAgain(second);
+        var other = CompletableFuture.supplyAsync(() -> queue.take(Duration.ZERO));
+        try {
+            queue.cannotConnect(
+                    "pool", ErrorClassifier.classify(Operation.INIT, new TimeoutException(), Condition.NEW));
+
+            assertThat(other).succeedsWithin(Duration.ofSeconds(30)).isSameAs(second);
+        } finally {
+            queue.stop();
+        }
     }
 
     @Test
