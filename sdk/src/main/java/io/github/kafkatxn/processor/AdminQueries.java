@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
@@ -134,22 +135,28 @@ final class AdminQueries implements AutoCloseable {
     /**
      * Like {@link #offsets}, but fails for partitions without a leader. For these, the admin client would send
      * thousands of metadata requests per second.
+     *
+     * @param onDescribed receives the description of each topic, usually on the thread of the admin client
      */
     Map<TopicPartition, CompletableFuture<Long>> offsetsOfLeaders(
-            Collection<TopicPartition> partitions, OffsetSpec spec, IsolationLevel isolation) {
+            Collection<TopicPartition> partitions,
+            OffsetSpec spec,
+            IsolationLevel isolation,
+            Consumer<TopicDescription> onDescribed) {
         Map<String, List<TopicPartition>> byTopic =
                 partitions.stream().collect(Collectors.groupingBy(TopicPartition::topic));
         Map<TopicPartition, CompletableFuture<Long>> futures = new HashMap<>();
         describe(byTopic.keySet()).forEach((topic, answer) -> {
             List<TopicPartition> asked = byTopic.getOrDefault(topic, List.of());
-            var offsets = answer.toCompletionStage()
-                    .toCompletableFuture()
-                    .thenApply(described -> offsets(
-                            asked.stream()
-                                    .filter(partition -> Leaders.hasLeader(described, partition.partition()))
-                                    .toList(),
-                            spec,
-                            isolation));
+            var offsets = answer.toCompletionStage().toCompletableFuture().thenApply(described -> {
+                onDescribed.accept(described);
+                return offsets(
+                        asked.stream()
+                                .filter(partition -> Leaders.hasLeader(described, partition.partition()))
+                                .toList(),
+                        spec,
+                        isolation);
+            });
             asked.forEach(partition -> futures.put(
                     partition,
                     offsets.thenCompose(all -> all.getOrDefault(

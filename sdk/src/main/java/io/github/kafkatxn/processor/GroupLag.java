@@ -8,10 +8,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +32,7 @@ final class GroupLag {
 
     private final Lane lane;
     private final Map<TopicPartition, Long> ends = new HashMap<>();
+    private final Set<Uuid> newTopicIds = ConcurrentHashMap.newKeySet();
     private final WarningLimiter warnings = new WarningLimiter();
     private Map<TopicPartition, CompletableFuture<Long>> requested = Map.of();
     private long next = System.nanoTime();
@@ -66,9 +70,17 @@ final class GroupLag {
         lane.notifyListeners(listener -> listener.onLag(lane.number, lag));
         try {
             // With READ_COMMITTED, an open transaction on an input topic would hide all later records.
-            requested = lane.cluster.offsetsOfLeaders(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
+            requested = lane.cluster.offsetsOfLeaders(
+                    partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED, this::checkTopicId);
         } catch (KafkaException e) {
             LOG.debug("{}: cannot ask for the ends of the partitions", lane, e);
+        }
+    }
+
+    /** If a new topic ends exactly at the position in the old one, no fetch and no commit shows the change. */
+    private void checkTopicId(TopicDescription topic) {
+        if (lane.cluster.hasSeenOlderTopic(topic.name(), topic.topicId()) && newTopicIds.add(topic.topicId())) {
+            lane.possiblyRecreated.add(topic.name());
         }
     }
 }

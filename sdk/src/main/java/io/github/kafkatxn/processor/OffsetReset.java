@@ -49,7 +49,8 @@ final class OffsetReset {
         Map<TopicPartition, CompletableFuture<Long>> offsets = cluster.offsetsOfLeaders(
                 partitions,
                 policy.equals("earliest") ? OffsetSpec.earliest() : OffsetSpec.latest(),
-                IsolationLevel.READ_COMMITTED);
+                IsolationLevel.READ_COMMITTED,
+                topic -> {});
         if (policy.startsWith(BY_DURATION)) {
             OffsetSpec time = OffsetSpec.forTimestamp(
                     Math.max(0, System.currentTimeMillis() - TimeUnit.MILLISECONDS.convert(age())));

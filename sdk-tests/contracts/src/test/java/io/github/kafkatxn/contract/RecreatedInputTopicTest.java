@@ -341,6 +341,23 @@ class RecreatedInputTopicTest {
             assertEachOnceInAnyOrder(topics);
         }
 
+        @Test
+        void aNewTopicThatEndsAtTheOldPositionIsReadFromTheStart() {
+            Topics topics = topics(1);
+            feed(topics, 0, 3);
+            ProcessorEvents events = new ProcessorEvents();
+            start(settings(topics, Protocol.CLASSIC, events).on(topics.input(), topics.copy()));
+            eventually("the old records").until(() -> events.processed() == 3);
+            FaultRule fetch = holdEvery(ApiKey.FETCH);
+            fetch.awaitHit();
+
+            recreateWithRecords(topics, 1, 3);
+            fetch.remove();
+
+            eventually("the new records").until(() -> events.processed() == 6);
+            assertEachOnceInAnyOrder(topics);
+        }
+
         /** Recreates the topic and fills each partition, while the brokers hold these requests. */
         private void recreateWithRecords(Topics topics, int partitions, int records, ApiKey... requests) {
             List<FaultRule> held = Stream.of(requests).map(this::holdEvery).toList();
