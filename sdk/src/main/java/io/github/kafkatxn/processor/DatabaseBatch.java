@@ -199,7 +199,8 @@ final class DatabaseBatch<K, V> {
     private void failed(Exception thrown) {
         if (thrown instanceof ConfigException) {
             first.queue.leaving = true;
-            lane.stop(StopReason.of(Kind.CONFIGURATION, String.valueOf(thrown.getMessage())));
+            String at = suspects.size() == 1 ? "Cannot process " + suspects.get(0) + ": " : "";
+            lane.stop(StopReason.of(Kind.CONFIGURATION, at + thrown.getMessage(), thrown));
             return;
         }
         boolean unavailable = thrown instanceof OutageException;

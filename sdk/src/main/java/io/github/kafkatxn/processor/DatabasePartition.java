@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.Uuid;
@@ -101,11 +102,14 @@ final class DatabasePartition {
                 && !followsLastApplied
                 && RecordSearch.contains(
                         lane.settings.consumerProperties, queue.partition, position, offset, any -> true)) {
+            String interceptor = lane.settings.consumerProperties.containsKey(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG)
+                    ? ". A consumer interceptor that drops records has the same effect; then drop them in the transform instead, before you run a command"
+                    : "";
             throw mismatch(
                     transaction,
                     position,
                     offset,
-                    "The offsets of the group were reset, or the database has lost commits",
+                    "The offsets of the group were reset, or the database has lost commits" + interceptor,
                     "apply the records in between and send their outputs, even if Kafka already has them",
                     "skip them");
         }

@@ -152,7 +152,7 @@ final class TopicLimits {
         } catch (TopicAuthorizationException e) {
             LOG.warn(
                     "{}: cannot check outputs before they are sent. Each output that a broker rejects aborts a"
-                            + " transaction, or stops a processor with a database. Allow DescribeConfigs for the topic {}",
+                            + " transaction, or stops a processor with a database. Allow DescribeConfigs for the topic {}, then restart the processor",
                     lane,
                     topic);
             return Limits.UNKNOWN;
