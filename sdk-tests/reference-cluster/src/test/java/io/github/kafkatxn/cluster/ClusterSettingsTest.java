@@ -11,6 +11,7 @@ class ClusterSettingsTest {
     @CsvSource({
         "log.message.timestamp.type, logappendtime, LogAppendTime",
         "log.cleanup.policy, compacted, compact or delete",
+        "transaction.abort.timed.out.transaction.cleanup.interval.ms, 0, 1 to 2147483647",
         "message.max.bytes, 2147483648, 0 to 2147483647"
     })
     void anInvalidNodePropertyNamesTheValidValues(String name, String value, String valid) {
