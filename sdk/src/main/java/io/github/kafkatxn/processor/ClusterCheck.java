@@ -152,6 +152,14 @@ final class ClusterCheck {
                     e.getMessage());
             return;
         }
+        if (config == null || config.get(DELIVERY_LIMIT) == null) {
+            LOG.warn(
+                    "{}: the brokers do not report the delivery limit of the share group. Check that"
+                            + " group.share.delivery.count.limit of the brokers (default 5) is above maxDeliveries={}."
+                            + " Otherwise the broker can drop a record",
+                    settings.name,
+                    settings.maxDeliveries);
+        }
         for (ConfigEntry entry : config == null ? List.<ConfigEntry>of() : config.entries()) {
             if (entry.name().equals(DELIVERY_LIMIT)) {
                 checkDeliveryLimit(Integer.parseInt(String.valueOf(entry.value())));

@@ -11,9 +11,11 @@ import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.StopReason;
 import java.net.ConnectException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
@@ -109,6 +111,27 @@ class ShareLocksTest {
             } finally {
                 renewals.remove();
                 outputs.remove();
+            }
+        }
+
+        @Test
+        void theProcessorWarnsIfTheBrokersDoNotReportTheDeliveryLimit() {
+            Topics topics = shareTopics(1);
+            FaultRule older = target.cluster()
+                    .faults()
+                    .on(ApiKey.DESCRIBE_CONFIGS)
+                    .everyTime()
+                    .changeAnswer(
+                            DescribeConfigsResponseData.class,
+                            answer -> answer.results().forEach(result -> result.setConfigs(List.of())));
+            try (CapturedLog log = new CapturedLog()) {
+                start(settings(topics).on(topics.input(), topics.copy()));
+
+                eventually("the warning")
+                        .until(() ->
+                                !log.lines("do not report the delivery limit").isEmpty());
+            } finally {
+                older.remove();
             }
         }
 
