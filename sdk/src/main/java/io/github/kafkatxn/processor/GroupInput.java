@@ -87,6 +87,9 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
     private final GroupLag lag;
     private final IdlePositions idlePositions;
     private long failingSince;
+    /** Topics whose id no broker has confirmed at the last check. */
+    private final Set<String> undescribed = new HashSet<>();
+
     private long nextCheck = System.nanoTime();
     private boolean closing;
 
@@ -339,6 +342,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         lane.possiblyRecreated.removeAll(topics);
         long start = System.nanoTime();
         if (start - nextCheck >= 0) {
+            topics.addAll(undescribed);
             queues.values().stream()
                     .filter(queue -> queue.topicId == null)
                     .forEach(queue -> topics.add(queue.partition.topic()));
@@ -347,6 +351,8 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
             return;
         }
         Map<String, Optional<Uuid>> ids = detector.ids(topics, CALL_TIMEOUT);
+        undescribed.addAll(topics);
+        undescribed.removeAll(ids.keySet());
         try {
             restart(withOtherTopicId(queues.values(), ids), ids);
         } catch (TimeoutException e) {

@@ -99,12 +99,9 @@ final class RecreatedTopicDetector {
                 return ids;
             }
             Map<String, Optional<Uuid>> again = cluster.topicIds(changed.keySet(), limit);
-            changed.keySet().removeIf(topic -> !Objects.equals(ids.get(topic), again.get(topic)));
-            again.forEach((topic, id) -> {
-                if (!changed.containsKey(topic)) {
-                    ids.remove(topic);
-                }
-            });
+            ids.keySet()
+                    .removeIf(topic -> changed.containsKey(topic) && !Objects.equals(ids.get(topic), again.get(topic)));
+            changed.keySet().retainAll(ids.keySet());
         }
         return ids;
     }

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -341,8 +342,9 @@ class RecreatedInputTopicTest {
             assertEachOnceInAnyOrder(topics);
         }
 
-        @Test
-        void aNewTopicThatEndsAtTheOldPositionIsReadFromTheStart() {
+        @ParameterizedTest
+        @ValueSource(booleans = {false, true})
+        void aNewTopicThatEndsAtTheOldPositionIsReadFromTheStart(boolean firstCheckFails) {
             Topics topics = topics(1);
             feed(topics, 0, 3);
             ProcessorEvents events = new ProcessorEvents();
@@ -352,6 +354,21 @@ class RecreatedInputTopicTest {
             fetch.awaitHit();
 
             recreateWithRecords(topics, 1, 3);
+            if (firstCheckFails) {
+                // The first answer shows the new id, and the second one should confirm it.
+                AtomicInteger answers = new AtomicInteger();
+                target.cluster()
+                        .faults()
+                        .on(ApiKey.DESCRIBE_TOPIC_PARTITIONS)
+                        .topic(topics.in())
+                        .times(2)
+                        .changeAnswer(DescribeTopicPartitionsResponseData.class, answer -> {
+                            if (answers.incrementAndGet() == 2) {
+                                answer.topics()
+                                        .forEach(topic -> topic.setErrorCode(Errors.UNKNOWN_SERVER_ERROR.code()));
+                            }
+                        });
+            }
             fetch.remove();
 
             eventually("the new records").until(() -> events.processed() == 6);
