@@ -47,7 +47,7 @@ public record ProcessorStatus(
     }
 
     /**
-     * An outage of a system that a transform needs.
+     * An outage of a system that a transform needs. Later versions can add components to this record.
      *
      * @param since when it started
      * @param cause class and message of its first exception, and of the root cause
