@@ -76,7 +76,7 @@ final class CollectedOutputs implements Outputs {
             OutputTopics topics = worker.lane.outputTopics;
             Integer chosen = partition == null && topics.producerPartitions(name)
                     ? null
-                    : worker.awaitBroker(() -> topics.partition(name, partition, key, keyBytes, value, valueBytes));
+                    : topics.partition(worker, name, partition, key, keyBytes, value, valueBytes);
             ProducerRecord<byte[], byte[]> record =
                     new ProducerRecord<>(name, chosen, timestamp, keyBytes, valueBytes, headers);
             int size = RecordSize.of(record);

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.internal.client.RecordData;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnException;
@@ -72,7 +73,8 @@ final class OutputTopics implements AutoCloseable {
 
     /** Creates the partitioner. A processor that is never started thus has nothing to close. */
     void open() {
-        partitioner = lane.settings.newPartitioner();
+        Partitioner created = lane.settings.newPartitioner();
+        partitioner = created == null ? null : RecordData.withMetrics(created);
     }
 
     /** {@return the number of partitions of all topics to which the transforms have sent outputs} */
@@ -108,6 +110,7 @@ final class OutputTopics implements AutoCloseable {
     /**
      * Checks that the topic and partition of an output exist.
      *
+     * @param worker the caller; its time in the partitioner counts for {@code transformTimeout}
      * @param given the partition that the transform has chosen, or null
      * @return the partition, or null if the producer chooses it
      * @throws MissingTopicException if the topic does not exist
@@ -118,6 +121,7 @@ final class OutputTopics implements AutoCloseable {
      */
     @Nullable
     Integer partition(
+            TransformWorker worker,
             String topic,
             @Nullable Integer given,
             @Nullable Object key,
@@ -127,7 +131,7 @@ final class OutputTopics implements AutoCloseable {
         // A library may have left the interrupt flag set, which would end the wait for an answer.
         boolean interrupted = Thread.interrupted();
         try {
-            List<PartitionInfo> partitions = partitions(topic);
+            List<PartitionInfo> partitions = worker.awaitBroker(() -> partitions(topic));
             Integer chosen = given;
             if (chosen == null && partitioner != null) {
                 synchronized (partitioner) {
@@ -148,7 +152,7 @@ final class OutputTopics implements AutoCloseable {
                 }
             }
             if (chosen != null) {
-                requirePartition(topic, chosen, partitions.size());
+                requirePartition(worker, topic, chosen, partitions.size());
             }
             return chosen;
         } finally {
@@ -197,13 +201,13 @@ final class OutputTopics implements AutoCloseable {
     }
 
     /** The metadata of the producer can be old, so this asks a broker before it rejects a partition. */
-    private void requirePartition(String topic, int partition, int known) {
+    private void requirePartition(TransformWorker worker, String topic, int partition, int known) {
         if (partition < known) {
             return;
         }
         int count;
         try {
-            count = lane.cluster.partitionCount(topic);
+            count = worker.awaitBroker(() -> lane.cluster.partitionCount(topic));
         } catch (KafkaException e) {
             throw new NoAnswerException(topic, e);
         }

@@ -355,7 +355,7 @@ final class TransformWorker {
     }
 
     /** Makes a call that may wait for a broker. This time does not count for {@code transformTimeout}. */
-    <T> @Nullable T awaitBroker(Supplier<@Nullable T> call) {
+    <T extends @Nullable Object> T awaitBroker(Supplier<T> call) {
         long start = System.nanoTime() - waitedForBroker;
         waitsForBroker = true;
         try {

@@ -22,6 +22,7 @@ final class CheckedSerializer<T> implements Serializer<T> {
     @Override
     public void configure(Map<String, ?> configs, boolean isKey) {
         RecordData.configure(delegate, configs, isKey);
+        RecordData.withMetrics(delegate);
     }
 
     @Override

@@ -155,7 +155,10 @@ public final class TransactionPool<K, V> implements AutoCloseable {
             RecordData.configure(key, settings.properties(), true);
             RecordData.configure(value, settings.properties(), false);
             TransactionPool<K, V> pool = new TransactionPool<>(
-                    all, new ListenerNotifier(settings.transactionalId(), settings.listeners()), key, value);
+                    all,
+                    new ListenerNotifier(settings.transactionalId(), settings.listeners()),
+                    RecordData.withMetrics(key),
+                    RecordData.withMetrics(value));
             pool.producers.forEach(Thread::start);
             return pool;
         } catch (Throwable e) {

@@ -24,6 +24,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewPartitions;
@@ -307,6 +308,37 @@ abstract class ApplicationCodeContract extends ProcessorContract {
             assertThat(probe().committedValues(topics.deadLetters())).containsExactly("0:0001");
             assertThat(probe().committedValues(orders.name())).containsExactly("0:0000", "0:0002");
         });
+    }
+
+    @Test
+    void theTransformTimeoutInterruptsAPartitioner() {
+        Topics topics = topics(1);
+        feedUniqueKeys(topics, 0, 1);
+        ProcessorEvents events = new ProcessorEvents();
+
+        start(withDefaults(topics)
+                .listener(events)
+                .transformTimeout(Duration.ofSeconds(1))
+                .producerProperty("partitioner.class", BlockedOnce.class)
+                .on(topics.input(), topics.copy()));
+
+        assertCopied(topics);
+        assertThat(events.retries()).isNotEmpty();
+    }
+
+    /** Its first call waits for an interrupt. */
+    public static final class BlockedOnce extends CustomerPartitioner {
+        private boolean called;
+
+        @Override
+        public int partition(
+                String topic, Object key, byte[] keyBytes, Object value, byte[] valueBytes, Cluster cluster) {
+            while (!called && !Thread.currentThread().isInterrupted()) {
+                LockSupport.park();
+            }
+            called = true;
+            return 0;
+        }
     }
 
     /** Ignores the number of partitions. */

@@ -18,10 +18,12 @@ import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.TxnError;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,18 +33,27 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import javax.security.auth.login.AppConfigurationEntry;
+import org.apache.kafka.clients.producer.Partitioner;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RoundRobinPartitioner;
+import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.metrics.JmxReporter;
+import org.apache.kafka.common.metrics.Monitorable;
+import org.apache.kafka.common.metrics.PluginMetrics;
+import org.apache.kafka.common.metrics.Sensor;
 import org.apache.kafka.common.security.authenticator.AbstractLogin.DefaultLoginCallbackHandler;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
+import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.ListSerializer;
+import org.apache.kafka.common.serialization.Serde;
+import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -250,6 +261,72 @@ class ExtremeSettingsTest extends ProcessorContract {
 
         assertThat(open).hasValue(0);
         assertThat(processor.stopReason()).map(StopReason::kind).contains(StopReason.Kind.REQUESTED);
+    }
+
+    @Test
+    void monitorablePluginsReceiveTheirMetrics() {
+        Topics topics = topics(1);
+        feed(topics, 0, 3);
+        Supplier<Serde<String>> measured = () -> Serdes.serdeFrom(new Measured(), new Measured());
+        Topic<String, String> out = Topic.of(topics.out(), measured, measured);
+        start(withDefaults(topics)
+                .producerProperty("partitioner.class", Measured.class)
+                .on(
+                        Topic.of(topics.in(), measured, measured),
+                        (record, outputs) -> outputs.send(out, record.key(), record.value())));
+        assertExactlyOnce(topics);
+
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers(bootstrapServers())
+                .transactionalId(unique("producer"))
+                .build();
+        ProducerRecord<String, String> record = new ProducerRecord<>(topics.out(), "key", "value");
+        try (var pool = TransactionPool.<String, String>start(settings, 1, Measured::new, Measured::new);
+                var producer = TransactionalProducer.<String, String>create(settings, Measured::new, Measured::new)) {
+            assertThat(pool.run(Duration.ofMinutes(1), batch -> batch.send(record)))
+                    .isInstanceOf(BatchResult.Committed.class);
+            producer.init().orElseThrow();
+            var transaction = producer.beginTransaction().orElseThrow();
+            assertThat(transaction.send(record)).succeedsWithin(Duration.ofMinutes(1));
+        }
+    }
+
+    /** Fails unless it has received its metrics. */
+    public static final class Measured implements Serializer<String>, Deserializer<String>, Partitioner, Monitorable {
+        private Optional<Sensor> calls = Optional.empty();
+
+        @Override
+        public void withPluginMetrics(PluginMetrics metrics) {
+            calls = Optional.of(metrics.addSensor("calls"));
+        }
+
+        @Override
+        public byte[] serialize(String topic, String data) {
+            calls.orElseThrow().record();
+            return data.getBytes(StandardCharsets.UTF_8);
+        }
+
+        @Override
+        public String deserialize(String topic, byte[] data) {
+            calls.orElseThrow().record();
+            return new String(data, StandardCharsets.UTF_8);
+        }
+
+        @Override
+        public int partition(
+                String topic, Object key, byte[] keyBytes, Object value, byte[] valueBytes, Cluster cluster) {
+            calls.orElseThrow().record();
+            return 0;
+        }
+
+        @Override
+        public void configure(Map<String, ?> configs) {}
+
+        @Override
+        public void configure(Map<String, ?> configs, boolean isKey) {}
+
+        @Override
+        public void close() {}
     }
 
     /** Counts its open instances. */

@@ -7,6 +7,9 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.internals.Plugin;
+import org.apache.kafka.common.metrics.Metrics;
+import org.apache.kafka.common.metrics.Monitorable;
 import org.apache.kafka.common.serialization.ListSerializer;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +52,16 @@ public final class RecordData {
         } else {
             serializer.configure(new HashMap<>(properties), isKey);
         }
+    }
+
+    /**
+     * {@return the configured plugin} If it is {@code Monitorable}, it receives its metrics as from a Kafka client. No
+     * reporter exports them.
+     */
+    public static <T> T withMetrics(T plugin) {
+        return plugin instanceof Monitorable
+                ? Plugin.wrapInstance(plugin, new Metrics(), "kafka-txn").get()
+                : plugin;
     }
 
     /**

@@ -64,22 +64,23 @@ public final class TopicSerdes implements AutoCloseable {
         }
 
         public Serializer<K> keySerializer() {
-            keySerializer = keySerializer != null ? keySerializer : key.serializer();
+            keySerializer = keySerializer != null ? keySerializer : RecordData.withMetrics(key.serializer());
             return keySerializer;
         }
 
         public Serializer<V> valueSerializer() {
-            valueSerializer = valueSerializer != null ? valueSerializer : value.serializer();
+            valueSerializer = valueSerializer != null ? valueSerializer : RecordData.withMetrics(value.serializer());
             return valueSerializer;
         }
 
         private Deserializer<K> keyDeserializer() {
-            keyDeserializer = keyDeserializer != null ? keyDeserializer : key.deserializer();
+            keyDeserializer = keyDeserializer != null ? keyDeserializer : RecordData.withMetrics(key.deserializer());
             return keyDeserializer;
         }
 
         private Deserializer<V> valueDeserializer() {
-            valueDeserializer = valueDeserializer != null ? valueDeserializer : value.deserializer();
+            valueDeserializer =
+                    valueDeserializer != null ? valueDeserializer : RecordData.withMetrics(value.deserializer());
             return valueDeserializer;
         }
 
