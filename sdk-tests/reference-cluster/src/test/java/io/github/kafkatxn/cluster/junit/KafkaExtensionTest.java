@@ -84,7 +84,7 @@ class KafkaExtensionTest {
                 .hasMessageContaining("\"auto.create.topic.enable\" has no effect in this cluster")
                 .hasMessageContaining("auto.create.topics.enable");
         assertThat(failure("noNumber")).hasMessage("num.partitions is \"many\", but must be an integer");
-        assertThat(failure("noPartition")).hasMessage("num.partitions is 0: it must be from 1 to 2147483647");
+        assertThat(failure("noPartition")).hasMessage("num.partitions is 0: it must be from 1 to 9999");
         assertThat(failure("noFlag")).hasMessageContaining("is \"no\": it must be true or false");
         assertThat(failure("noClock", ManualClock.class)).hasMessageContaining("@WithKafka(manualClock = true)");
     }

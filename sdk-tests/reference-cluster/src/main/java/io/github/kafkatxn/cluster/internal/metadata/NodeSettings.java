@@ -104,6 +104,9 @@ public final class NodeSettings {
                     ? 1
                     : 0;
             long max = name.startsWith("log.message.timestamp.") ? Long.MAX_VALUE : Integer.MAX_VALUE;
+            if (name.endsWith("partitions")) {
+                max = 9_999;
+            }
             long number = parse(name, value);
             if (number < min || number > max) {
                 throw new IllegalArgumentException(name + " is " + value + ": it must be from " + min + " to " + max);
