@@ -1,12 +1,12 @@
 package io.github.kafkatxn.processor;
 
-import io.github.kafkatxn.internal.client.RecordData;
+import io.github.kafkatxn.internal.client.Causes;
+import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +14,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import org.apache.kafka.clients.producer.Partitioner;
 import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.KafkaException;
@@ -43,8 +45,10 @@ final class OutputTopics implements AutoCloseable {
     private final Map<String, Integer> lastPartitionCounts = new ConcurrentHashMap<>();
 
     private final AtomicInteger partitionChanges = new AtomicInteger();
-    /** The cached metadata of each topic for the partitioner; guarded by the partitioner. */
-    private final Map<String, Cluster> clusters = new HashMap<>();
+    /** The cached metadata of each topic for the partitioner. */
+    private final Map<String, Cluster> clusters = new ConcurrentHashMap<>();
+
+    private final Lock partitionerLock = new ReentrantLock();
 
     /** No broker has described an output topic. The record waits and is tried again. */
     static final class NoAnswerException extends RuntimeException {
@@ -73,8 +77,13 @@ final class OutputTopics implements AutoCloseable {
 
     /** Creates the partitioner. A processor that is never started thus has nothing to close. */
     void open() {
-        Partitioner created = lane.settings.newPartitioner();
-        partitioner = created == null ? null : RecordData.withMetrics(created);
+        try {
+            partitioner = lane.settings.newPartitioner();
+        } catch (RuntimeException e) {
+            String problem =
+                    Causes.withAll("The partitioner (partitioner.class) cannot be created or configured: " + e, e);
+            lane.stop(StopReason.of(Kind.CONFIGURATION, problem, e));
+        }
     }
 
     /** {@return the number of partitions of all topics to which the transforms have sent outputs} */
@@ -134,21 +143,22 @@ final class OutputTopics implements AutoCloseable {
             List<PartitionInfo> partitions = worker.awaitBroker(() -> partitions(topic));
             Integer chosen = given;
             if (chosen == null && partitioner != null) {
-                synchronized (partitioner) {
-                    Cluster cluster = clusters.compute(
-                            topic,
-                            (name, known) -> known != null
-                                            && known.partitionsForTopic(name).equals(partitions)
-                                    ? known
-                                    : cluster(partitions));
-                    try {
-                        chosen = partitioner.partition(topic, key, keyBytes, value, valueBytes, cluster);
-                    } catch (RuntimeException e) {
-                        // Many partitioners divide by the number of available partitions.
-                        throw cluster.availablePartitionsForTopic(topic).isEmpty()
-                                ? new OutageException("No partition of the output topic " + topic + " has a leader", e)
-                                : e;
-                    }
+                Cluster cluster = clusters.compute(
+                        topic,
+                        (name, known) ->
+                                known != null && known.partitionsForTopic(name).equals(partitions)
+                                        ? known
+                                        : cluster(partitions));
+                worker.lock(partitionerLock);
+                try {
+                    chosen = partitioner.partition(topic, key, keyBytes, value, valueBytes, cluster);
+                } catch (RuntimeException e) {
+                    // Many partitioners divide by the number of available partitions.
+                    throw cluster.availablePartitionsForTopic(topic).isEmpty()
+                            ? new OutageException("No partition of the output topic " + topic + " has a leader", e)
+                            : e;
+                } finally {
+                    partitionerLock.unlock();
                 }
             }
             if (chosen != null) {

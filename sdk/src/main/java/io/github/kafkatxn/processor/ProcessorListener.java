@@ -19,7 +19,7 @@ import org.apache.kafka.common.TopicPartition;
  */
 public interface ProcessorListener {
 
-    /** The outcome of a commit that was in doubt. */
+    /** The outcome of a commit that was in doubt. Later versions can add constants. */
     enum Settlement {
         /** The broker answered a repeated commit. */
         COMMITTED_ON_RETRY,

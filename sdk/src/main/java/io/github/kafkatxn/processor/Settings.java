@@ -3,6 +3,7 @@ package io.github.kafkatxn.processor;
 import io.github.kafkatxn.internal.client.Bootstrap;
 import io.github.kafkatxn.internal.client.ConfigVariables;
 import io.github.kafkatxn.internal.client.PropertyChecks;
+import io.github.kafkatxn.internal.client.RecordData;
 import io.github.kafkatxn.internal.client.RecordSizeLimit;
 import io.github.kafkatxn.internal.client.Timeouts;
 import io.github.kafkatxn.producer.ProducerSettings;
@@ -154,8 +155,8 @@ final class Settings {
     @Nullable
     Partitioner newPartitioner() {
         return partitionerProperties.containsKey(ProducerConfig.PARTITIONER_CLASS_CONFIG)
-                ? new ProducerConfig(partitionerProperties)
-                        .getConfiguredInstance(ProducerConfig.PARTITIONER_CLASS_CONFIG, Partitioner.class)
+                ? RecordData.withMetrics(new ProducerConfig(partitionerProperties)
+                        .getConfiguredInstance(ProducerConfig.PARTITIONER_CLASS_CONFIG, Partitioner.class))
                 : null;
     }
 
@@ -353,6 +354,11 @@ final class Settings {
                     ConsumerConfig.MAX_POLL_RECORDS_CONFIG,
                     Math.max(builder.parallelism, Math.min(500, 50 * builder.parallelism)));
             addShareTimeouts(all);
+            require(
+                    !String.valueOf(all.get(ConsumerConfig.FETCH_MAX_BYTES_CONFIG))
+                            .trim()
+                            .equals("0"),
+                    "fetch.max.bytes=0 must be at least 1 in a share group. Otherwise the broker returns no records");
             return all;
         }
         fix(

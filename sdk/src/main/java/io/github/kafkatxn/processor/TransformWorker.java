@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.Lock;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
@@ -352,6 +353,14 @@ final class TransformWorker {
         Exception where = new Exception("the stack trace of the transform");
         where.setStackTrace(Objects.requireNonNull(thread).getStackTrace());
         return where;
+    }
+
+    /** Acquires a lock that other workers may hold. The wait does not count for {@code transformTimeout}. */
+    void lock(Lock lock) {
+        awaitBroker(() -> {
+            lock.lock();
+            return lock;
+        });
     }
 
     /** Makes a call that may wait for a broker. This time does not count for {@code transformTimeout}. */

@@ -28,7 +28,10 @@ public interface TransactionListener {
         ABANDONED
     }
 
-    /** How input offsets were added to a transaction, and the reason if not by topic id. */
+    /**
+     * How input offsets were added to a transaction, and the reason if not by topic id. Later versions can add
+     * constants.
+     */
     enum OffsetsPath {
         /** By topic id: TxnOffsetCommit version 6 (KIP-1319). */
         TOPIC_IDS,

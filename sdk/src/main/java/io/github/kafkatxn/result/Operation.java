@@ -1,6 +1,6 @@
 package io.github.kafkatxn.result;
 
-/** The call or processing step that failed. */
+/** The call or processing step that failed. Later versions can add constants. */
 public enum Operation {
     /** Creating the client and {@code initTransactions}. */
     INIT("init"),

@@ -311,32 +311,37 @@ abstract class ApplicationCodeContract extends ProcessorContract {
     }
 
     @Test
-    void theTransformTimeoutInterruptsAPartitioner() {
+    void onlyTheRecordThatBlocksThePartitionerExceedsTheTransformTimeout() {
         Topics topics = topics(1);
-        feedUniqueKeys(topics, 0, 1);
-        ProcessorEvents events = new ProcessorEvents();
+        feedUniqueKeys(topics, 0, 8);
+        Topic<Integer, String> orders = Topic.of(topic("orders", 1), Serdes::Integer, Serdes::String);
 
         start(withDefaults(topics)
-                .listener(events)
-                .transformTimeout(Duration.ofSeconds(1))
-                .producerProperty("partitioner.class", BlockedOnce.class)
-                .on(topics.input(), topics.copy()));
+                .parallelism(8)
+                .maxAttempts(1)
+                .transformTimeout(Duration.ofSeconds(4))
+                .producerProperty("partitioner.class", BlockedByZero.class)
+                .on(topics.input(), (record, outputs) -> {
+                    // The other records begin to wait for the partitioner while the first one blocks it.
+                    takeTime(Duration.ofMillis(record.offset() == 0 ? 0 : 200));
+                    outputs.send(orders, (int) record.offset(), record.value());
+                }));
+        awaitLagZero(topics);
 
-        assertCopied(topics);
-        assertThat(events.retries()).isNotEmpty();
+        eventually("the results").untilAsserted(() -> {
+            assertThat(probe().committedValues(topics.deadLetters())).containsExactly("0:0000");
+            assertThat(probe().committedValues(orders.name())).hasSize(7);
+        });
     }
 
-    /** Its first call waits for an interrupt. */
-    public static final class BlockedOnce extends CustomerPartitioner {
-        private boolean called;
-
+    /** Waits for an interrupt if the key is 0. */
+    public static final class BlockedByZero extends CustomerPartitioner {
         @Override
         public int partition(
                 String topic, Object key, byte[] keyBytes, Object value, byte[] valueBytes, Cluster cluster) {
-            while (!called && !Thread.currentThread().isInterrupted()) {
+            while (key.equals(0) && !Thread.currentThread().isInterrupted()) {
                 LockSupport.park();
             }
-            called = true;
             return 0;
         }
     }

@@ -291,8 +291,50 @@ class ExtremeSettingsTest extends ProcessorContract {
         }
     }
 
+    @Test
+    void aDeserializerThatRejectsItsMetricsStopsTheProcessor() {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+        Topic<String, String> in =
+                Topic.of(topics.in(), Serdes::String, () -> Serdes.serdeFrom(new StringSerializer(), new WrongTags()));
+
+        StopReason reason = awaitStop(start(withDefaults(topics).on(in, topics.copy())));
+
+        assertThat(reason.kind()).isEqualTo(Kind.CONFIGURATION);
+        assertThat(reason.message()).contains("serde", "wrong tags");
+    }
+
+    @Test
+    void aPartitionerThatFailsOnlyAtTheStartIsNamed() {
+        Topics topics = topics(1);
+        AtomicBoolean failNext = new AtomicBoolean();
+        Processor processor = create(withDefaults(topics)
+                .producerProperty("partitioner.class", FailingPartitioner.class)
+                .producerProperty(FailingOnce.FAIL_NEXT, failNext)
+                .on(topics.input(), topics.copy()));
+        failNext.set(true);
+
+        processor.start();
+
+        assertThat(awaitStop(processor)).asString().contains("CONFIGURATION", "partitioner.class", "audit service");
+    }
+
+    public static final class FailingPartitioner extends RoundRobinPartitioner {
+        @Override
+        public void configure(Map<String, ?> configs) {
+            new FailingOnce().configure(configs);
+        }
+    }
+
+    public static final class WrongTags extends Measured {
+        @Override
+        public void withPluginMetrics(PluginMetrics metrics) {
+            throw new IllegalArgumentException("wrong tags");
+        }
+    }
+
     /** Fails unless it has received its metrics. */
-    public static final class Measured implements Serializer<String>, Deserializer<String>, Partitioner, Monitorable {
+    public static class Measured implements Serializer<String>, Deserializer<String>, Partitioner, Monitorable {
         private Optional<Sensor> calls = Optional.empty();
 
         @Override

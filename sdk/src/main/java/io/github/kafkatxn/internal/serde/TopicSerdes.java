@@ -51,6 +51,7 @@ public final class TopicSerdes implements AutoCloseable {
      * new one at each call. It may also support only one of them.
      */
     public static final class OfTopic<K, V> {
+        private final Topic<K, V> topic;
         private final Serde<K> key;
         private final Serde<V> value;
         private @Nullable Serializer<K> keySerializer;
@@ -58,30 +59,38 @@ public final class TopicSerdes implements AutoCloseable {
         private @Nullable Deserializer<K> keyDeserializer;
         private @Nullable Deserializer<V> valueDeserializer;
 
-        OfTopic(Serde<K> key, Serde<V> value) {
+        OfTopic(Topic<K, V> topic, Serde<K> key, Serde<V> value) {
+            this.topic = topic;
             this.key = key;
             this.value = value;
         }
 
         public Serializer<K> keySerializer() {
-            keySerializer = keySerializer != null ? keySerializer : RecordData.withMetrics(key.serializer());
+            keySerializer = keySerializer != null ? keySerializer : withMetrics(key.serializer());
             return keySerializer;
         }
 
         public Serializer<V> valueSerializer() {
-            valueSerializer = valueSerializer != null ? valueSerializer : RecordData.withMetrics(value.serializer());
+            valueSerializer = valueSerializer != null ? valueSerializer : withMetrics(value.serializer());
             return valueSerializer;
         }
 
         private Deserializer<K> keyDeserializer() {
-            keyDeserializer = keyDeserializer != null ? keyDeserializer : RecordData.withMetrics(key.deserializer());
+            keyDeserializer = keyDeserializer != null ? keyDeserializer : withMetrics(key.deserializer());
             return keyDeserializer;
         }
 
         private Deserializer<V> valueDeserializer() {
-            valueDeserializer =
-                    valueDeserializer != null ? valueDeserializer : RecordData.withMetrics(value.deserializer());
+            valueDeserializer = valueDeserializer != null ? valueDeserializer : withMetrics(value.deserializer());
             return valueDeserializer;
+        }
+
+        private <T> T withMetrics(T plugin) {
+            try {
+                return RecordData.withMetrics(plugin);
+            } catch (RuntimeException e) {
+                throw new SerdeException(topic, e);
+            }
         }
 
         /**
@@ -146,7 +155,7 @@ public final class TopicSerdes implements AutoCloseable {
             configure(key, true);
             value = topic.newValueSerde();
             configure(value, false);
-            return new OfTopic<>(key, value);
+            return new OfTopic<>(topic, key, value);
         } catch (Exception e) {
             Utils.closeQuietly(key, "key serde");
             Utils.closeQuietly(value, "value serde");
