@@ -20,6 +20,7 @@ import io.github.kafkatxn.processor.Topic;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -383,6 +384,21 @@ class OnH2Test extends DatabaseContract {
                             .until(active::failure, Optional::isPresent)
                             .orElseThrow())
                     .hasMessageContainingAll("max.request.size", "Increase that property of the outbox");
+        }
+    }
+
+    @Test
+    void theOutageNamesTheTransformIfItClosesItsConnection() throws Exception {
+        shop.order("a");
+        try (CapturedLog log = new CapturedLog()) {
+            shop.start((connection, order, outputs) -> {
+                try (Statement statement = connection.createStatement()) {
+                    statement.getConnection().close();
+                }
+            });
+
+            Shop.await(
+                    () -> !log.lines("transform does not close the connection").isEmpty());
         }
     }
 
