@@ -224,11 +224,10 @@ final class PendingBatch {
 
     private BatchResult notCommitted(Throwable why) {
         TxnError earlier = lastFailure;
-        boolean canRepeat = !(why instanceof IllegalStateException
-                || why instanceof InterruptedException
-                || why instanceof LinkageError);
+        boolean canRepeat =
+                !(why instanceof IllegalStateException || why instanceof InterruptedException || isErrorOfCode(why));
         String last = earlier == null ? "" : " Last failure: " + earlier.description();
-        String advice = producerSettings != null && canRepeat && !namesCause(earlier)
+        String advice = producerSettings != null && canRepeat && !namesCause(earlier) && !(why instanceof Error)
                 ? TimeoutAdvice.ofDelivery(producerSettings)
                 : "";
         return new BatchResult.NotCommitted(new TxnError(
@@ -241,6 +240,10 @@ final class PendingBatch {
                 false,
                 "The records are not committed: " + describe(why) + "." + last
                         + (last.contains(advice) ? "" : " " + advice) + " Next: " + nextStep(why)));
+    }
+
+    private static boolean isErrorOfCode(Throwable why) {
+        return why instanceof Error && !(why instanceof OutOfMemoryError);
     }
 
     /** A failed initialisation has its own diagnosis. */
@@ -261,6 +264,9 @@ final class PendingBatch {
         }
         if (why instanceof LinkageError) {
             return "correct the class path; the log of the pool has the stack trace.";
+        }
+        if (isErrorOfCode(why)) {
+            return "correct the code that has thrown the error, such as an interceptor. The log has the stack trace.";
         }
         return isMissingTopic(lastFailure)
                 ? "create the topic, or correct its name; then make the same call again."

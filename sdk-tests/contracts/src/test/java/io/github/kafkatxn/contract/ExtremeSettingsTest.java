@@ -403,13 +403,14 @@ class ExtremeSettingsTest extends ProcessorContract {
         }
     }
 
-    @Test
-    void aPoolDoesNotAskForARetryIfAnInterceptorLacksAClass() {
+    @ParameterizedTest
+    @CsvSource({"MissingJar, NoClassDefFoundError, class path", "FailedAssertion, AssertionError, correct the code"})
+    void aPoolDoesNotAskForARetryAfterAnErrorOfAnInterceptor(String interceptor, String error, String advice) {
         String out = topic("out", 1);
         ProducerSettings settings = ProducerSettings.builder()
                 .bootstrapServers(bootstrapServers())
                 .transactionalId(unique("pool"))
-                .property("interceptor.classes", MissingJar.class.getName())
+                .property("interceptor.classes", ExtremeSettingsTest.class.getName() + "$" + interceptor)
                 .build();
 
         try (var pool =
@@ -417,7 +418,7 @@ class ExtremeSettingsTest extends ProcessorContract {
             assertThat(pool.run(Duration.ofMinutes(1), batch -> batch.send(new ProducerRecord<>(out, "a"))))
                     .isInstanceOfSatisfying(BatchResult.NotCommitted.class, failed -> {
                         assertThat(failed.error().action()).isEqualTo(Action.STOP);
-                        assertThat(failed.error().message()).contains("NoClassDefFoundError", "class path");
+                        assertThat(failed.error().message()).contains(error, advice);
                     });
         }
     }
@@ -434,6 +435,13 @@ class ExtremeSettingsTest extends ProcessorContract {
 
         @Override
         public void close() {}
+    }
+
+    public static final class FailedAssertion extends MissingJar {
+        @Override
+        public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
+            throw new AssertionError("no trace id");
+        }
     }
 
     /** Needs the missing library already at the start. */
