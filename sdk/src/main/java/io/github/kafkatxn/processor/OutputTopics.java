@@ -7,6 +7,7 @@ import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -45,8 +46,10 @@ final class OutputTopics implements AutoCloseable {
     private final Map<String, Integer> lastPartitionCounts = new ConcurrentHashMap<>();
 
     private final AtomicInteger partitionChanges = new AtomicInteger();
-    /** The cached metadata of each topic for the partitioner. */
-    private final Map<String, Cluster> clusters = new ConcurrentHashMap<>();
+    /** The metadata for the partitioner; guarded by this object. As in KafkaProducer, it has all topics used so far. */
+    private final Map<String, List<PartitionInfo>> usedTopics = new HashMap<>();
+
+    private Cluster usedCluster = Cluster.empty();
 
     private final Lock partitionerLock = new ReentrantLock();
 
@@ -143,12 +146,7 @@ final class OutputTopics implements AutoCloseable {
             List<PartitionInfo> partitions = worker.awaitBroker(() -> partitions(topic));
             Integer chosen = given;
             if (chosen == null && partitioner != null) {
-                Cluster cluster = clusters.compute(
-                        topic,
-                        (name, known) ->
-                                known != null && known.partitionsForTopic(name).equals(partitions)
-                                        ? known
-                                        : cluster(partitions));
+                Cluster cluster = clusterWith(topic, partitions);
                 worker.lock(partitionerLock);
                 try {
                     chosen = partitioner.partition(topic, key, keyBytes, value, valueBytes, cluster);
@@ -242,6 +240,14 @@ final class OutputTopics implements AutoCloseable {
         if (!exists) {
             throw new MissingTopicException(topic, cause);
         }
+    }
+
+    private synchronized Cluster clusterWith(String topic, List<PartitionInfo> partitions) {
+        if (!partitions.equals(usedTopics.put(topic, partitions))) {
+            usedCluster =
+                    cluster(usedTopics.values().stream().flatMap(List::stream).toList());
+        }
+        return usedCluster;
     }
 
     private static Cluster cluster(List<PartitionInfo> partitions) {

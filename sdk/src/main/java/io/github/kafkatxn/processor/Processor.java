@@ -15,7 +15,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,8 +47,6 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     private final AtomicReference<@Nullable StopReason> reason = new AtomicReference<>();
 
     Processor(Settings settings) {
-        // A wrong configuration of the partitioner must fail build(), not the start.
-        Utils.closeQuietly(settings.newPartitioner(), "partitioner");
         this.settings = settings;
         this.stop = new StopSignal(settings.shutdownTimeout);
         this.cluster = new AdminQueries(settings, stop);

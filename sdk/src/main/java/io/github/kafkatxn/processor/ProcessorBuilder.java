@@ -416,7 +416,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return the processor, which the caller starts and closes
      * @throws IllegalArgumentException if a setting is not valid; the message names it, its value and the allowed range
      * @throws UnsupportedVersionException if kafka-clients is older than 4.1.0, or 4.2.0 for a share group
-     * @throws RuntimeException if a config provider fails, or the partitioner cannot be created or configured
+     * @throws RuntimeException if a config provider fails
      */
     public P build() {
         if (shareGroup) {

@@ -334,6 +334,36 @@ abstract class ApplicationCodeContract extends ProcessorContract {
         });
     }
 
+    @Test
+    void aPartitionerSeesTheOtherOutputTopics() {
+        Topics topics = topics(1);
+        feedUniqueKeys(topics, 0, 1);
+        Topic<Integer, String> orders = Topic.of(topic("orders", 3), Serdes::Integer, Serdes::String);
+        Topic<Integer, String> items = Topic.of(topic("items", 3), Serdes::Integer, Serdes::String);
+
+        start(withDefaults(topics)
+                .producerProperty("partitioner.class", LikeTopicInValue.class)
+                .on(topics.input(), (record, outputs) -> {
+                    outputs.send(orders, 5, orders.name());
+                    outputs.send(items, 5, orders.name());
+                }));
+        awaitLagZero(topics);
+
+        eventually("the item")
+                .untilAsserted(() -> assertThat(probe().committedRecords(items.name()))
+                        .extracting(record -> record.partition())
+                        .containsExactly(2));
+    }
+
+    /** Uses the partition count of the topic that the value names. */
+    public static final class LikeTopicInValue extends CustomerPartitioner {
+        @Override
+        public int partition(
+                String topic, Object key, byte[] keyBytes, Object value, byte[] valueBytes, Cluster cluster) {
+            return (Integer) key % cluster.partitionCountForTopic((String) value);
+        }
+    }
+
     /** Waits for an interrupt if the key is 0. */
     public static final class BlockedByZero extends CustomerPartitioner {
         @Override

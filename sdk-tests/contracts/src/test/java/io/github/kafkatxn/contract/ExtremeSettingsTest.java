@@ -305,16 +305,12 @@ class ExtremeSettingsTest extends ProcessorContract {
     }
 
     @Test
-    void aPartitionerThatFailsOnlyAtTheStartIsNamed() {
+    void aPartitionerThatCannotBeConfiguredStopsTheStart() {
         Topics topics = topics(1);
-        AtomicBoolean failNext = new AtomicBoolean();
-        Processor processor = create(withDefaults(topics)
+        Processor processor = start(withDefaults(topics)
                 .producerProperty("partitioner.class", FailingPartitioner.class)
-                .producerProperty(FailingOnce.FAIL_NEXT, failNext)
+                .producerProperty(FailingOnce.FAIL_NEXT, new AtomicBoolean(true))
                 .on(topics.input(), topics.copy()));
-        failNext.set(true);
-
-        processor.start();
 
         assertThat(awaitStop(processor)).asString().contains("CONFIGURATION", "partitioner.class", "audit service");
     }
