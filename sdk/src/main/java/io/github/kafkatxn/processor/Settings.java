@@ -196,6 +196,7 @@ final class Settings {
         }
         Map<String, Object> consumer = consumerProperties(builder);
         PropertyChecks.checkServers(consumer);
+        PropertyChecks.checkSocketBuffers(consumer);
         PropertyChecks.warnOfMisspeltNames(consumer);
         Object reset = consumer.remove(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG);
         Map<String, Object> parsed = parse(consumer);

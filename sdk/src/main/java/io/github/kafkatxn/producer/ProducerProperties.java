@@ -71,6 +71,7 @@ final class ProducerProperties {
     static Duration check(Map<String, Object> properties, Duration callTimeout) {
         Map<String, Object> parsed = parse(properties);
         PropertyChecks.checkServers(properties);
+        PropertyChecks.checkSocketBuffers(properties);
         PropertyChecks.warnOfMisspeltNames(properties);
         long transaction = number(parsed, ProducerConfig.TRANSACTION_TIMEOUT_CONFIG);
         long delivery = number(parsed, ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG);

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param timestamp the timestamp in milliseconds since the epoch
  * @param key the key, or null
  * @param value the value, or null for a tombstone
- * @param headers the headers; of several headers with the same name only the last one
+ * @param headers the headers; of several headers with the same name only the last one. A null value becomes an empty
+ *     text
  * @param status the state of its transaction
  */
 public record TopicRecord(

@@ -43,6 +43,22 @@ public final class PropertyChecks {
         }
     }
 
+    /**
+     * Rejects socket buffers of 0 bytes. Kafka accepts the value, but the thread of a client ends at its first
+     * connection.
+     *
+     * @param properties the properties of a client, with resolved variables
+     * @throws IllegalArgumentException if a buffer has the size 0
+     */
+    public static void checkSocketBuffers(Map<String, Object> properties) {
+        for (String name : List.of(CommonClientConfigs.SEND_BUFFER_CONFIG, CommonClientConfigs.RECEIVE_BUFFER_CONFIG)) {
+            if (String.valueOf(properties.get(name)).trim().equals("0")) {
+                throw new IllegalArgumentException(
+                        name + "=0 must be at least 1, or -1 for the default of the operating system");
+            }
+        }
+    }
+
     private static boolean hasPort(String server) {
         try {
             Integer port = Utils.getPort(server);
