@@ -46,7 +46,7 @@ final class OutputTopics implements AutoCloseable {
     private final Map<String, Integer> lastPartitionCounts = new ConcurrentHashMap<>();
 
     private final AtomicInteger partitionChanges = new AtomicInteger();
-    /** The metadata for the partitioner; guarded by this object. As in KafkaProducer, it has all topics used so far. */
+    /** The metadata for the partitioner; guarded by this object. It has each topic as it was at its last output. */
     private final Map<String, List<PartitionInfo>> usedTopics = new HashMap<>();
 
     private Cluster usedCluster = Cluster.empty();
@@ -145,8 +145,8 @@ final class OutputTopics implements AutoCloseable {
         try {
             List<PartitionInfo> partitions = worker.awaitBroker(() -> partitions(topic));
             Integer chosen = given;
+            Cluster cluster = partitioner == null ? Cluster.empty() : clusterWith(topic, partitions);
             if (chosen == null && partitioner != null) {
-                Cluster cluster = clusterWith(topic, partitions);
                 worker.lock(partitionerLock);
                 try {
                     chosen = partitioner.partition(topic, key, keyBytes, value, valueBytes, cluster);

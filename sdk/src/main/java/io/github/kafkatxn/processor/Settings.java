@@ -125,6 +125,7 @@ final class Settings {
         this.partitionerProperties = new HashMap<>(producer.properties());
         this.partitionerProperties.put(ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
         this.partitionerProperties.put(ProducerConfig.VALUE_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
+        this.partitionerProperties.putIfAbsent(ProducerConfig.CLIENT_ID_CONFIG, producer.transactionalId());
         Object partitioner = builder.producerProperties.get(ProducerConfig.PARTITIONER_CLASS_CONFIG);
         if (partitioner != null) {
             this.partitionerProperties.put(ProducerConfig.PARTITIONER_CLASS_CONFIG, partitioner);

@@ -24,8 +24,9 @@ import java.util.Optional;
  * No released broker can, but the reference cluster of this library can. On other clusters it does not start, unless
  * {@link ProcessorBuilder#atLeastOnce()} accepts that outputs may exist twice.
  *
- * <p>With both guarantees, the broker drops a record after {@code share.delivery.count.limit} deliveries. Crashes and
- * lost responses count as deliveries. If no record may ever be lost, use an {@link ExactlyOnceProcessor}.
+ * <p>With exactly-once and with at-least-once, the broker drops a record after {@code share.delivery.count.limit}
+ * deliveries. Crashes and lost responses count as deliveries. If no record may ever be lost, use an
+ * {@link ExactlyOnceProcessor}.
  *
  * <p>The group's configuration on the broker decides where a new group starts ({@code share.auto.offset.reset}, default
  * {@code latest}) and whether it reads records of aborted transactions ({@code share.isolation.level}, default

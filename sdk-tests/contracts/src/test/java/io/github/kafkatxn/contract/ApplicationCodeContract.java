@@ -344,7 +344,7 @@ abstract class ApplicationCodeContract extends ProcessorContract {
         start(withDefaults(topics)
                 .producerProperty("partitioner.class", LikeTopicInValue.class)
                 .on(topics.input(), (record, outputs) -> {
-                    outputs.send(orders, 5, orders.name());
+                    outputs.send(orders, new ProducerRecord<>(orders.name(), 0, 5, "order"));
                     outputs.send(items, 5, orders.name());
                 }));
         awaitLagZero(topics);

@@ -376,6 +376,7 @@ class ExtremeSettingsTest extends ProcessorContract {
         @Override
         public void configure(Map<String, ?> configs) {
             open = (AtomicInteger) Objects.requireNonNull(configs.get(OPEN));
+            assertThat(configs).containsKey("client.id");
             open.incrementAndGet();
         }
 
