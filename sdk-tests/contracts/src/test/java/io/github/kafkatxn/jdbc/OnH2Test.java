@@ -388,6 +388,22 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
+    void theRelayDoesNotBlameARowIfItsPositionIsRejected(ReferenceCluster kafka) throws Exception {
+        Outbox outbox = shop.outbox(shop.database);
+        shop.send(outbox, List.of("a"));
+        shop.valuesUntil(shop.payments, "a");
+        FaultRule rejection =
+                kafka.faults().on(ApiKey.PRODUCE).topic(shop.name).everyTime().answerWith(Errors.INVALID_RECORD);
+        shop.send(outbox, List.of("b"));
+
+        assertThat(await().atMost(Shop.TIMEOUT)
+                        .until(outbox::failure, Optional::isPresent)
+                        .orElseThrow())
+                .hasMessageContaining("do not delete rows");
+        rejection.remove();
+    }
+
+    @Test
     void theOutageNamesTheTransformIfItClosesItsConnection() throws Exception {
         shop.order("a");
         try (CapturedLog log = new CapturedLog()) {

@@ -291,7 +291,7 @@ final class OutboxRelay {
                         .toList();
     }
 
-    private static String adviceForRow(TxnError error, String topic) {
+    private String adviceForRow(TxnError error, String topic) {
         // KafkaProducer reports a missing topic or partition with the same timeout as unavailable brokers. The timeout
         // may also be about the position topic.
         String message = String.valueOf(error.cause().getMessage());
@@ -305,6 +305,10 @@ final class OutboxRelay {
         } else if (message.contains(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
                 || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
             change = "Increase that property of the outbox in all instances.";
+        }
+        if (!missing
+                && error.message().matches("(?s).*(topic|partition) " + Pattern.quote(name) + "(-0)?\\.?(\\s.*)?")) {
+            return " The rejected record is the position of the relay, so do not delete rows. " + change;
         }
         return " All later rows wait. " + change + " Delete the row only if its record must never be sent.";
     }
