@@ -156,11 +156,12 @@ final class FailureBackoff {
             String outcome = (unknown ? "may be committed; " : "was not committed; ")
                     + (unknown && lane.guarantee() == Guarantee.EXACTLY_ONCE
                             ? "the group can deliver its records again"
-                            : "sending its outputs again in " + pause.toMillis() + " ms");
+                            : (batch.records.isEmpty() ? "trying" : "sending its outputs") + " again in "
+                                    + pause.toMillis() + " ms");
             LOG.warn(
-                    "{}: a transaction with {} input records{} {}. Reason: {}",
+                    "{}: a transaction with {}{} {}. Reason: {}",
                     lane,
-                    batch.records.size(),
+                    batch.records.isEmpty() ? "only offsets" : batch.records.size() + " input records",
                     batch.topics.isEmpty() ? "" : " and outputs for " + batch.topics,
                     outcome,
                     error.description());

@@ -88,7 +88,7 @@ public final class Topic<K, V> {
     }
 
     static void requireValidName(String what, String name) {
-        if (!VALID_NAME.matcher(name).matches()) {
+        if (!VALID_NAME.matcher(Objects.requireNonNull(name, what)).matches()) {
             throw new IllegalArgumentException(what + "='" + name
                     + "' must consist of 1 to 249 letters, digits, '.', '_' and '-', and must not be '.' or '..'");
         }

@@ -106,8 +106,8 @@ final class InitDiagnosis {
                 : "";
         if (nodes != null && !nodes.isEmpty()) {
             return new InitDiagnosis(
-                    "Brokers in the cluster: " + nodes.size() + "; " + ofCoordinator + "; "
-                            + describe(get(config, deadline), settings) + "." + reachable,
+                    "Brokers in the cluster: " + nodes.size() + "; " + ofCoordinator + "."
+                            + describe(get(config, deadline), settings, coordinator.found()) + reachable,
                     false);
         }
         return new InitDiagnosis(
@@ -150,22 +150,30 @@ final class InitDiagnosis {
         return admin.describeConfigs(List.of(broker)).all().toCompletionStage().thenApply(all -> all.get(broker));
     }
 
-    private static String describe(@Nullable Config config, ProducerSettings settings) {
-        String timeout =
-                "transaction.timeout.ms=" + settings.transactionTimeout().toMillis();
-        if (config == null) {
-            return timeout + " must be at most the broker's " + MAX_TIMEOUT + ", and the transaction coordinator of "
-                    + settings.transactionalId() + " must be available";
+    /** {@return sentences about the settings of the brokers that can explain the failure} */
+    private static String describe(@Nullable Config config, ProducerSettings settings, boolean hasCoordinator) {
+        long timeout = settings.transactionTimeout().toMillis();
+        String maximum = value(config, MAX_TIMEOUT);
+        String text = maximum != null && timeout <= Long.parseLong(maximum)
+                ? ""
+                : " transaction.timeout.ms=" + timeout + " must not exceed the brokers' " + MAX_TIMEOUT
+                        + (maximum == null ? "" : "=" + maximum) + ".";
+        String replicas = value(config, REPLICATION);
+        String inSync = value(config, IN_SYNC);
+        if (replicas != null && !hasCoordinator) {
+            text += " The first transaction in a cluster needs " + replicas + " running brokers (" + REPLICATION + "="
+                    + replicas + ").";
         }
-        return timeout + " (at most " + MAX_TIMEOUT + "=" + value(config, MAX_TIMEOUT) + " of the broker); "
-                + REPLICATION + "="
-                + value(config, REPLICATION) + " (needs as many brokers); " + IN_SYNC + "=" + value(config, IN_SYNC)
-                + " (needs as many replicas in sync)";
+        if (inSync != null && (text.isEmpty() || !hasCoordinator)) {
+            text += " The coordinator needs " + inSync + " in-sync replicas of its log (" + IN_SYNC + "=" + inSync
+                    + ").";
+        }
+        return text;
     }
 
-    private static String value(Config config, String name) {
-        ConfigEntry entry = config.get(name);
-        return entry == null ? "unknown" : String.valueOf(entry.value());
+    private static @Nullable String value(@Nullable Config config, String name) {
+        ConfigEntry entry = config == null ? null : config.get(name);
+        return entry == null ? null : entry.value();
     }
 
     private static Map<String, Object> adminProperties(ProducerSettings settings, Deadline deadline) {

@@ -87,12 +87,13 @@ final class ProducerProperties {
         require(linger < Integer.MAX_VALUE, "linger.ms=" + linger + " must be at most delivery.timeout.ms=" + delivery);
         // The default request timeout is half of the delivery timeout, so it grows with the correction.
         long needed = linger + Math.max(linger, request);
+        String increase = ", or set delivery.timeout.ms" + (needed > transaction ? " and transaction.timeout.ms" : "")
+                + " to " + needed;
         require(
                 linger <= delivery - request,
                 "linger.ms=" + linger + " plus request.timeout.ms=" + request + " must be at most"
                         + " delivery.timeout.ms=" + delivery
-                        + ". Decrease their sum, or set delivery.timeout.ms"
-                        + (needed > transaction ? " and transaction.timeout.ms" : "") + " to " + needed);
+                        + ". Decrease their sum" + (needed > Integer.MAX_VALUE ? "" : increase));
         require(
                 block <= callTimeout.toMillis(),
                 "max.block.ms=" + block + " must be at most callTimeout=" + callTimeout.toMillis() + " ms");

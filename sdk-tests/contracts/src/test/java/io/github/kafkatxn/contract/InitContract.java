@@ -33,7 +33,7 @@ abstract class InitContract extends ProducerContract {
         assertThat(error.category()).isEqualTo(ErrorCategory.INVALID_CONFIGURATION);
         assertThat(error.message())
                 .contains("transaction.timeout.ms=86400001", "transaction.max.timeout.ms=")
-                .doesNotContain("advertised.listeners");
+                .doesNotContain("advertised.listeners", "transaction.state.log");
         assertThat(error(producer.recreate()).action()).as("another producer").isEqualTo(Action.STOP);
     }
 

@@ -139,7 +139,8 @@ public final class Outbox implements AutoCloseable {
      * heartbeat since this outbox started, this method takes over, at the earliest 2 seconds after the start. Another
      * instance or the next start sends the remaining records. If the relay has not finished after 8 seconds,
      * {@link #failure()} is present afterwards. An empty {@code failure()} does not mean that all records were sent.
-     * Serdes that a call of {@link #send} is still using are not closed.
+     * Serdes that a call of {@link #send} is still using are not closed. A later {@link #send} still stores its row,
+     * for another instance or the next start.
      */
     @Override
     public void close() {

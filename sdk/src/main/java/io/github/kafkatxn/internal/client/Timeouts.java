@@ -33,8 +33,11 @@ public final class Timeouts {
         // Without a value, the delivery timeout is 7.5 s, and grows if a processor doubles the transaction timeout.
         if (linger + request > 7_500 && !given.containsKey(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG)) {
             if (linger + request > Integer.MAX_VALUE) {
-                throw new IllegalArgumentException("linger.ms=" + linger + " plus request.timeout.ms=" + request
-                        + " must be at most " + Integer.MAX_VALUE + " ms");
+                throw new IllegalArgumentException(
+                        properties.containsKey(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
+                                ? "linger.ms=" + linger + " plus request.timeout.ms=" + request + " must be at most "
+                                        + Integer.MAX_VALUE + " ms"
+                                : "linger.ms=" + linger + " must be at most " + Integer.MAX_VALUE / 2);
             }
             long withRetry = Math.min(30_000, 2 * request);
             delivery = Math.max(linger + request, withRetry);
