@@ -249,10 +249,19 @@ final class SpringTransaction implements JdbcTransaction {
     }
 
     @Override
-    public void close() {
+    public void close() throws SQLException {
         shared = false;
         if (!status.isCompleted()) {
-            manager.rollback(status);
+            boolean lost;
+            try {
+                lost = connection.isClosed();
+            } finally {
+                manager.rollback(status);
+            }
+            // A LazyConnectionDataSourceProxy skips the rollback of a lost connection, instead of failing.
+            if (lost) {
+                throw new SQLException("Connection is closed", "08003");
+            }
         }
     }
 }

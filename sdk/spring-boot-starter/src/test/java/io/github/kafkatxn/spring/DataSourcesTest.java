@@ -30,6 +30,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
@@ -37,6 +38,7 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.jdbc.support.JdbcUtils;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -198,6 +200,23 @@ class DataSourcesTest {
             answer.complete(true);
             awaitState(context, State.FAILED);
         });
+    }
+
+    @Test
+    void aLostLazyConnectionIsNoFailedAttemptEvenIfTheTransformHidesTheCause() {
+        DataSource lazy = wrap("lazy");
+        AtomicBoolean lost = new AtomicBoolean();
+
+        assertBookedOnce(
+                failsOnceAfter(lazy, lazy, connection -> {
+                            book(lazy);
+                            if (!lost.getAndSet(true)) {
+                                JdbcUtils.closeConnection(
+                                        DataSourceUtils.getTargetConnection(DataSourceUtils.getConnection(lazy)));
+                            }
+                        })
+                        .withPropertyValues("kafka-txn.processors.payments.max-attempts=1"),
+                first);
     }
 
     private void readSecondOutsideTheTransaction() {
