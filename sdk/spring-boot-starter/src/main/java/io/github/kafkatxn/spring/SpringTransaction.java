@@ -34,6 +34,9 @@ final class SpringTransaction implements JdbcTransaction {
     private final Connection connection;
     private boolean committed;
 
+    /** The connection was closed before the transaction ended. */
+    private boolean lost;
+
     /** An earlier record has finished in this transaction, and the last statements have not run yet. */
     private boolean shared;
 
@@ -227,6 +230,11 @@ final class SpringTransaction implements JdbcTransaction {
             }
 
             @Override
+            public void beforeCompletion() {
+                checkConnection();
+            }
+
+            @Override
             public void afterCompletion(int outcome) {
                 committed = outcome == STATUS_COMMITTED;
             }
@@ -252,16 +260,20 @@ final class SpringTransaction implements JdbcTransaction {
     public void close() throws SQLException {
         shared = false;
         if (!status.isCompleted()) {
-            boolean lost;
-            try {
-                lost = connection.isClosed();
-            } finally {
-                manager.rollback(status);
-            }
-            // A LazyConnectionDataSourceProxy skips the rollback of a lost connection, instead of failing.
-            if (lost) {
-                throw new SQLException("Connection is closed", "08003");
-            }
+            checkConnection();
+            manager.rollback(status);
+        }
+        // A LazyConnectionDataSourceProxy skips the rollback of a lost connection, instead of failing.
+        if (lost && !committed) {
+            throw new SQLException("Connection is closed", "08003");
+        }
+    }
+
+    private void checkConnection() {
+        try {
+            lost = connection.isClosed();
+        } catch (SQLException | RuntimeException e) {
+            lost = true;
         }
     }
 }

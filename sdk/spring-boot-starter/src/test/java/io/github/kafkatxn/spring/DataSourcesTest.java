@@ -41,6 +41,8 @@ import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.jdbc.support.JdbcUtils;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** With any wrapper and any number of data sources, a repeated record is booked once, or the processor stops. */
@@ -202,21 +204,32 @@ class DataSourcesTest {
         });
     }
 
-    @Test
-    void aLostLazyConnectionIsNoFailedAttemptEvenIfTheTransformHidesTheCause() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLostLazyConnectionIsNoFailedAttemptEvenIfTheCodeHidesTheCause(boolean inCallback) {
         DataSource lazy = wrap("lazy");
         AtomicBoolean lost = new AtomicBoolean();
+        TransactionSynchronization loseOnce = new TransactionSynchronization() {
+            @Override
+            public void beforeCommit(boolean readOnly) {
+                if (!lost.getAndSet(true)) {
+                    JdbcUtils.closeConnection(DataSourceUtils.getTargetConnection(DataSourceUtils.getConnection(lazy)));
+                    throw new IllegalStateException("the audit has failed");
+                }
+            }
+        };
+        JdbcTransform<String, String> transform = JdbcTransform.of(lazy, (connection, order, outputs) -> {
+            book(lazy);
+            outputs.send(shop.payments, order.key(), "paid");
+            if (inCallback) {
+                TransactionSynchronizationManager.registerSynchronization(loseOnce);
+            } else {
+                loseOnce.beforeCommit(false);
+            }
+        });
 
         assertBookedOnce(
-                failsOnceAfter(lazy, lazy, connection -> {
-                            book(lazy);
-                            if (!lost.getAndSet(true)) {
-                                JdbcUtils.closeConnection(
-                                        DataSourceUtils.getTargetConnection(DataSourceUtils.getConnection(lazy)));
-                            }
-                        })
-                        .withPropertyValues("kafka-txn.processors.payments.max-attempts=1"),
-                first);
+                application(lazy, transform).withPropertyValues("kafka-txn.processors.payments.max-attempts=1"), first);
     }
 
     private void readSecondOutsideTheTransaction() {
@@ -247,6 +260,10 @@ class DataSourcesTest {
             }
             outputs.send(shop.payments, order.key(), "paid");
         });
+        return application(bean, transform);
+    }
+
+    private ApplicationContextRunner application(DataSource bean, JdbcTransform<String, String> transform) {
         return shop.application(processor -> processor.on(shop.orders, transform))
                 .withConfiguration(AutoConfigurations.of(
                         DatabaseAutoConfiguration.class, DataSourceTransactionManagerAutoConfiguration.class))
