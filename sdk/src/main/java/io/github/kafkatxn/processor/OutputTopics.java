@@ -81,7 +81,7 @@ final class OutputTopics implements AutoCloseable {
     /** Creates the partitioner. A processor that is never started thus has nothing to close. */
     void open() {
         try {
-            partitioner = lane.settings.newPartitioner();
+            partitioner = lane.settings.newPartitioner(lane.number);
         } catch (RuntimeException e) {
             String problem =
                     Causes.withAll("The partitioner (partitioner.class) cannot be created or configured: " + e, e);

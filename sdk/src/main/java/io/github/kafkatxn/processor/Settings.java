@@ -125,7 +125,6 @@ final class Settings {
         this.partitionerProperties = new HashMap<>(producer.properties());
         this.partitionerProperties.put(ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
         this.partitionerProperties.put(ProducerConfig.VALUE_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
-        this.partitionerProperties.putIfAbsent(ProducerConfig.CLIENT_ID_CONFIG, producer.transactionalId());
         Object partitioner = builder.producerProperties.get(ProducerConfig.PARTITIONER_CLASS_CONFIG);
         if (partitioner != null) {
             this.partitionerProperties.put(ProducerConfig.PARTITIONER_CLASS_CONFIG, partitioner);
@@ -152,13 +151,16 @@ final class Settings {
         return (int) Math.max(smallestBatch, Math.min(largestBatch, fitting));
     }
 
-    /** {@return a partitioner as the application has configured it, or null} */
+    /** {@return the partitioner of a lane as the application has configured it, or null} */
     @Nullable
-    Partitioner newPartitioner() {
-        return partitionerProperties.containsKey(ProducerConfig.PARTITIONER_CLASS_CONFIG)
-                ? RecordData.withMetrics(new ProducerConfig(partitionerProperties)
-                        .getConfiguredInstance(ProducerConfig.PARTITIONER_CLASS_CONFIG, Partitioner.class))
-                : null;
+    Partitioner newPartitioner(int lane) {
+        if (!partitionerProperties.containsKey(ProducerConfig.PARTITIONER_CLASS_CONFIG)) {
+            return null;
+        }
+        Map<String, Object> properties = new HashMap<>(partitionerProperties);
+        properties.compute(ProducerConfig.CLIENT_ID_CONFIG, (key, id) -> id == null ? laneName(lane) : id + "-" + lane);
+        return RecordData.withMetrics(new ProducerConfig(properties)
+                .getConfiguredInstance(ProducerConfig.PARTITIONER_CLASS_CONFIG, Partitioner.class));
     }
 
     TopicTransform<?, ?> route(String topic) {

@@ -245,21 +245,20 @@ class ExtremeSettingsTest extends ProcessorContract {
     @Test
     void partitionersAreOpenOnlyWhileTheProcessorRuns() {
         Topics topics = topics(1);
-        AtomicInteger open = new AtomicInteger();
-        Processor processor = withDefaults(topics)
+        Set<Object> open = ConcurrentHashMap.newKeySet();
+        Processor processor = create(withDefaults(topics)
                 .lanes(2)
                 .producerProperty("partitioner.class", CountedPartitioner.class.getName())
                 .producerProperty(CountedPartitioner.OPEN, open)
-                .on(topics.input(), topics.copy())
-                .build();
-        assertThat(open).hasValue(0);
+                .on(topics.input(), topics.copy()));
+        assertThat(open).isEmpty();
 
         processor.start();
-        eventually("a partitioner for each lane").until(() -> open.get() == 2);
+        eventually("a partitioner with its own id for each lane").until(() -> open.size() == 2);
         processor.close();
         processor.close();
 
-        assertThat(open).hasValue(0);
+        assertThat(open).isEmpty();
         assertThat(processor.stopReason()).map(StopReason::kind).contains(StopReason.Kind.REQUESTED);
     }
 
@@ -367,22 +366,24 @@ class ExtremeSettingsTest extends ProcessorContract {
         public void close() {}
     }
 
-    /** Counts its open instances. */
+    /** Collects the client ids of its open instances. */
     public static final class CountedPartitioner extends RoundRobinPartitioner {
         static final String OPEN = "test.open";
 
-        private AtomicInteger open = new AtomicInteger();
+        private Runnable remove = () -> {};
 
         @Override
+        @SuppressWarnings("unchecked")
         public void configure(Map<String, ?> configs) {
-            open = (AtomicInteger) Objects.requireNonNull(configs.get(OPEN));
-            assertThat(configs).containsKey("client.id");
-            open.incrementAndGet();
+            Set<Object> open = (Set<Object>) Objects.requireNonNull(configs.get(OPEN));
+            Object id = Objects.requireNonNull(configs.get("client.id"));
+            open.add(id);
+            remove = () -> open.remove(id);
         }
 
         @Override
         public void close() {
-            open.decrementAndGet();
+            remove.run();
         }
     }
 
