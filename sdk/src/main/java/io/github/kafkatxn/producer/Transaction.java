@@ -347,8 +347,10 @@ public final class Transaction<K, V> {
                 error = error.withDetail(TimeoutAdvice.ofDelivery(core.settings));
             }
             // Many exceptions do not say in which topic a person must change something.
-            boolean unnamed = error.action() == Action.STOP && !error.message().contains(metadata.topic());
-            fail(unnamed ? error.withDetail("The record belongs to the topic " + metadata.topic() + ".") : error);
+            fail(
+                    error.action() == Action.STOP
+                            ? error.withDetail("The record belongs to the topic " + metadata.topic() + ".")
+                            : error);
         }
     }
 

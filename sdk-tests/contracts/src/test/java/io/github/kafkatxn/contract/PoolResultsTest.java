@@ -146,11 +146,12 @@ class PoolResultsTest extends ProducerContract {
                     .contains("Next: change the record, or the limits")
                     .doesNotContain("dead letter");
             assertThat(send(pool, LONG, "no spaces", "a")).asString().contains("Next: change the name of the topic");
-            NewTopic compacted = new NewTopic("compacted", 1, (short) 1).configs(Map.of("cleanup.policy", "compact"));
+            // The name of the topic is also a word of the message.
+            NewTopic compacted = new NewTopic("key", 1, (short) 1).configs(Map.of("cleanup.policy", "compact"));
             assertThat(probe().admin().createTopics(List.of(compacted)).all()).succeedsWithin(LONG);
-            assertThat(pool.run(LONG, batch -> batch.send(new ProducerRecord<>("compacted", "a"))))
+            assertThat(pool.run(LONG, batch -> batch.send(new ProducerRecord<>("key", "a"))))
                     .asString()
-                    .contains("Next: change the key of the record");
+                    .contains("Next: change the key of the record", "belongs to the topic key.");
         }
     }
 

@@ -306,8 +306,7 @@ final class OutboxRelay {
                 || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
             change = "Increase that property of the outbox in all instances.";
         }
-        if (!missing
-                && error.message().matches("(?s).*(topic|partition) " + Pattern.quote(name) + "(-0)?\\.?(\\s.*)?")) {
+        if (error.message().endsWith("The record belongs to the topic " + name + ".")) {
             return " The rejected record is the position of the relay, so do not delete rows. " + change;
         }
         return " All later rows wait. " + change + " Delete the row only if its record must never be sent.";

@@ -166,14 +166,6 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
                                 + " Use ON CONFLICT, or roll back to a savepoint",
                         e);
             }
-            if (!SqlErrors.isConflict(e) && String.valueOf(e.getMessage()).contains("closed")) {
-                throw new OutageException(
-                        "Could not store the outputs: " + e.getMessage()
-                                + ". If the database is available, check that the"
-                                + " transform does not close the connection, for example through Statement.getConnection() or"
-                                + " DataSourceUtils, and that it does not hide an SQL error",
-                        e);
-            }
             throw SqlErrors.isConflict(e)
                     ? new IllegalStateException("Could not store the outputs: " + e.getMessage(), e)
                     : database.failure("store the outputs", e);
@@ -185,7 +177,11 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         try {
             transaction.close();
         } catch (SQLException | RuntimeException e) {
-            throw new OutageException("The connection to the database is broken: " + e.getMessage(), e);
+            throw new OutageException(
+                    "The connection to the database is broken (" + e.getMessage()
+                            + "). If the database is available, check that the transform does not close the"
+                            + " connection, for example through Statement.getConnection() or DataSourceUtils",
+                    e);
         }
     }
 
