@@ -310,8 +310,10 @@ public final class ClusterSettings {
             if (!passwords.isEmpty()) {
                 nodeProperties.putIfAbsent(
                         "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
-                nodeProperties.put(
-                        "super.users", superUsers.stream().map("User:"::concat).collect(Collectors.joining(";")));
+                nodeProperties.merge(
+                        "super.users",
+                        superUsers.stream().map("User:"::concat).collect(Collectors.joining(";")),
+                        (given, named) -> given + ";" + named);
                 passwords.forEach((name, password) -> nodeProperties.put(NodeSettings.USER_PREFIX + name, password));
                 nodeProperties.put(
                         NodeSettings.USER_PREFIX + NodeSettings.NODE_USER,

@@ -1,7 +1,9 @@
 package io.github.kafkatxn.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,6 +20,17 @@ class ClusterSettingsTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ClusterSettings.builder().nodeProperty(name, value))
                 .withMessageContainingAll(name, valid);
+    }
+
+    @Test
+    void thePropertySuperUsersAddsToTheSuperUsers() {
+        ClusterSettings settings = ClusterSettings.builder()
+                .superUser("root", "secret")
+                .user("admin", "secret")
+                .nodeProperty("super.users", "User:admin")
+                .build();
+
+        assertThat(settings.nodeProperties()).containsEntry("super.users", "User:admin;User:root");
     }
 
     @ParameterizedTest
