@@ -72,17 +72,17 @@ final class BatchQueue {
         }
         PendingBatch batch = add(records, deadline);
         try {
-            return batch.await(this::whyBatchesWait);
+            return batch.await(() -> whyItWaits(batch));
         } finally {
             remove(batch);
         }
     }
 
     /** Not synchronized, because the caller holds the lock of its batch. */
-    private String whyBatchesWait() {
+    private String whyItWaits(PendingBatch batch) {
         return connected.get() == 0
                 ? "no producer was connected to bootstrap.servers=" + servers
-                : "the batch waited for a free producer";
+                : "the batch waited for " + (batch.isNew() ? "a free producer" : "its next attempt");
     }
 
     private synchronized PendingBatch add(List<ProducerRecord<byte[], byte[]>> records, Deadline deadline) {

@@ -27,6 +27,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -134,6 +135,19 @@ class PoolResultsTest extends ProducerContract {
             assertThat(message)
                     .contains(out, "bootstrap.servers=", "request.timeout.ms=3750")
                     .containsOnlyOnce("max.message.bytes");
+        }
+    }
+
+    @Test
+    void aBatchThatHasFailedDoesNotBlameTheNumberOfProducers() {
+        String out = topic("out", 1);
+        target.cluster().faults().on(ApiKey.PRODUCE).everyTime().answerWith(Errors.TRANSACTION_ABORTABLE);
+        try (var pool = TransactionPool.<String, String>start(
+                settings().build(), 4, StringSerializer::new, StringSerializer::new)) {
+            eventually("a call that ends between two attempts")
+                    .until(() -> send(pool, Duration.ofSeconds(1), out, "a")
+                            .toString()
+                            .contains("waited for its next attempt"));
         }
     }
 
