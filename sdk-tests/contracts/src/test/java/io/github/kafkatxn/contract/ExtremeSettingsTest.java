@@ -304,6 +304,28 @@ class ExtremeSettingsTest extends ProcessorContract {
     }
 
     @Test
+    void aSerdeThatCannotCreateItsDeserializerStopsTheProcessor() {
+        class Incomplete implements Serde<String> {
+            @Override
+            public Serializer<String> serializer() {
+                return new StringSerializer();
+            }
+
+            @Override
+            public Deserializer<String> deserializer() {
+                throw new IllegalStateException("no registry URL");
+            }
+        }
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+
+        Processor processor =
+                start(withDefaults(topics).on(Topic.of(topics.in(), Serdes::String, Incomplete::new), topics.copy()));
+
+        assertThat(awaitStop(processor)).asString().contains("CONFIGURATION", "no registry URL");
+    }
+
+    @Test
     void aPartitionerThatCannotBeConfiguredStopsTheStart() {
         Topics topics = topics(1);
         Processor processor = start(withDefaults(topics)

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.header.Headers;
@@ -66,28 +67,28 @@ public final class TopicSerdes implements AutoCloseable {
         }
 
         public Serializer<K> keySerializer() {
-            keySerializer = keySerializer != null ? keySerializer : withMetrics(key.serializer());
+            keySerializer = keySerializer != null ? keySerializer : create(key::serializer);
             return keySerializer;
         }
 
         public Serializer<V> valueSerializer() {
-            valueSerializer = valueSerializer != null ? valueSerializer : withMetrics(value.serializer());
+            valueSerializer = valueSerializer != null ? valueSerializer : create(value::serializer);
             return valueSerializer;
         }
 
         private Deserializer<K> keyDeserializer() {
-            keyDeserializer = keyDeserializer != null ? keyDeserializer : withMetrics(key.deserializer());
+            keyDeserializer = keyDeserializer != null ? keyDeserializer : create(key::deserializer);
             return keyDeserializer;
         }
 
         private Deserializer<V> valueDeserializer() {
-            valueDeserializer = valueDeserializer != null ? valueDeserializer : withMetrics(value.deserializer());
+            valueDeserializer = valueDeserializer != null ? valueDeserializer : create(value::deserializer);
             return valueDeserializer;
         }
 
-        private <T> T withMetrics(T plugin) {
+        private <T> T create(Supplier<T> plugin) {
             try {
-                return RecordData.withMetrics(plugin);
+                return RecordData.withMetrics(plugin.get());
             } catch (RuntimeException e) {
                 throw new SerdeException(topic, e);
             }
