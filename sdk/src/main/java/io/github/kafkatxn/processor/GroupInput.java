@@ -122,7 +122,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
         try {
             long start = System.nanoTime();
             read(prepare());
-            lag.report(List.copyOf(queues.keySet()));
+            lag.report(queues);
             if (updateGroupMetadata()) {
                 if (failingSince != 0 && commits.size() == 0) {
                     lane.backoff.succeeded();

@@ -2,13 +2,13 @@ package io.github.kafkatxn.processor;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.IsolationLevel;
@@ -32,7 +32,6 @@ final class GroupLag {
 
     private final Lane lane;
     private final Map<TopicPartition, Long> ends = new HashMap<>();
-    private final Set<Uuid> newTopicIds = ConcurrentHashMap.newKeySet();
     private final WarningLimiter warnings = new WarningLimiter();
     private Map<TopicPartition, CompletableFuture<Long>> requested = Map.of();
     private long next = System.nanoTime();
@@ -43,12 +42,16 @@ final class GroupLag {
     }
 
     /** Reports the lag with the latest responses, and asks again. Does nothing if it has done so recently. */
-    void report(Collection<TopicPartition> partitions) {
+    void report(Map<TopicPartition, PartitionQueue> queues) {
         long now = System.nanoTime();
         if (now - next < 0 || !requested.values().stream().allMatch(CompletableFuture::isDone)) {
             return;
         }
         next = now + INTERVAL.toNanos();
+        Set<TopicPartition> partitions = Set.copyOf(queues.keySet());
+        Set<Uuid> readIds = queues.values().stream()
+                .flatMap(queue -> Stream.ofNullable(queue.topicId))
+                .collect(Collectors.toSet());
         ends.keySet().retainAll(partitions);
         List<TopicPartition> failed = new ArrayList<>();
         requested.forEach((partition, end) -> {
@@ -71,15 +74,18 @@ final class GroupLag {
         try {
             // With READ_COMMITTED, an open transaction on an input topic would hide all later records.
             requested = lane.cluster.offsetsOfLeaders(
-                    partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED, this::checkTopicId);
+                    partitions,
+                    OffsetSpec.latest(),
+                    IsolationLevel.READ_UNCOMMITTED,
+                    topic -> checkTopicId(topic, readIds));
         } catch (KafkaException e) {
             LOG.debug("{}: cannot ask for the ends of the partitions", lane, e);
         }
     }
 
     /** If a new topic ends exactly at the position in the old one, no fetch and no commit shows the change. */
-    private void checkTopicId(TopicDescription topic) {
-        if (lane.cluster.hasSeenOlderTopic(topic.name(), topic.topicId()) && newTopicIds.add(topic.topicId())) {
+    private void checkTopicId(TopicDescription topic, Set<Uuid> readIds) {
+        if (lane.cluster.hasSeenOlderTopic(topic.name(), topic.topicId()) && !readIds.contains(topic.topicId())) {
             lane.possiblyRecreated.add(topic.name());
         }
     }

@@ -343,8 +343,8 @@ class RecreatedInputTopicTest {
         }
 
         @ParameterizedTest
-        @ValueSource(booleans = {false, true})
-        void aNewTopicThatEndsAtTheOldPositionIsReadFromTheStart(boolean firstCheckFails) {
+        @ValueSource(strings = {"correct", "error", "stale"})
+        void aNewTopicThatEndsAtTheOldPositionIsReadFromTheStart(String secondAnswer) throws Exception {
             Topics topics = topics(1);
             feed(topics, 0, 3);
             ProcessorEvents events = new ProcessorEvents();
@@ -352,9 +352,17 @@ class RecreatedInputTopicTest {
             eventually("the old records").until(() -> events.processed() == 3);
             FaultRule fetch = holdEvery(ApiKey.FETCH);
             fetch.awaitHit();
+            Uuid oldId = probe().admin()
+                    .describeTopics(List.of(topics.in()))
+                    .allTopicNames()
+                    .get()
+                    .values()
+                    .iterator()
+                    .next()
+                    .topicId();
 
             recreateWithRecords(topics, 1, 3);
-            if (firstCheckFails) {
+            if (!secondAnswer.equals("correct")) {
                 // The first answer shows the new id, and the second one should confirm it.
                 AtomicInteger answers = new AtomicInteger();
                 target.cluster()
@@ -364,8 +372,10 @@ class RecreatedInputTopicTest {
                         .times(2)
                         .changeAnswer(DescribeTopicPartitionsResponseData.class, answer -> {
                             if (answers.incrementAndGet() == 2) {
+                                Errors error = secondAnswer.equals("error") ? Errors.UNKNOWN_SERVER_ERROR : Errors.NONE;
                                 answer.topics()
-                                        .forEach(topic -> topic.setErrorCode(Errors.UNKNOWN_SERVER_ERROR.code()));
+                                        .forEach(
+                                                topic -> topic.setTopicId(oldId).setErrorCode(error.code()));
                             }
                         });
             }
