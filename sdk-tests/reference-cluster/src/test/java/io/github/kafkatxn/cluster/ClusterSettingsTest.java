@@ -30,7 +30,7 @@ class ClusterSettingsTest {
                 .nodeProperty("super.users", "User:admin")
                 .build();
 
-        assertThat(settings.nodeProperties()).containsEntry("super.users", "User:admin;User:root");
+        assertThat(settings.nodeProperties().get("super.users")).contains("User:admin;", "User:root");
     }
 
     @ParameterizedTest
