@@ -141,7 +141,7 @@ class PoolResultsTest extends ProducerContract {
     @Test
     void aBatchThatHasFailedDoesNotBlameTheNumberOfProducers() {
         String out = topic("out", 1);
-        target.cluster().faults().on(ApiKey.PRODUCE).everyTime().answerWith(Errors.TRANSACTION_ABORTABLE);
+        target.cluster().faults().on(ApiKey.PRODUCE).topic(out).everyTime().answerWith(Errors.TRANSACTION_ABORTABLE);
         try (var pool = TransactionPool.<String, String>start(
                 settings().build(), 4, StringSerializer::new, StringSerializer::new)) {
             eventually("a call that ends between two attempts")
