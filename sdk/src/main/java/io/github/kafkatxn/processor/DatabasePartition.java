@@ -103,7 +103,7 @@ final class DatabasePartition {
                 && RecordSearch.contains(
                         lane.settings.consumerProperties, queue.partition, position, offset, any -> true)) {
             String interceptor = lane.settings.consumerProperties.containsKey(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG)
-                    ? ". A consumer interceptor that drops records has the same effect; then drop them in the transform instead, before you run a command"
+                    ? ". A consumer interceptor that drops records also causes this error. In that case, first move its filter into the transform"
                     : "";
             throw mismatch(
                     transaction,

@@ -140,10 +140,20 @@ final class FailedRecordTracker {
         if (cause instanceof SerdeException) {
             return message + ". Correct the serde, or the properties of the consumers and producers";
         }
-        return !rejected && (cause instanceof AuthenticationException || cause instanceof AuthorizationException)
+        return !rejected && isAccessDenied(cause)
                 ? message + ". Correct the credentials or the permissions of the serde or the transform. Input: "
                         + record
                 : null;
+    }
+
+    private static boolean isAccessDenied(Throwable cause) {
+        return cause instanceof AuthenticationException || cause instanceof AuthorizationException;
+    }
+
+    /** {@return whether an exception shows an outage, missing permissions or a mistake in the application} */
+    boolean isNotCausedByRecord(Throwable thrown) {
+        return Causes.find(thrown, cause -> isOutage(cause) || isAccessDenied(cause)) != null
+                || ApplicationMistakes.describe(thrown) != null;
     }
 
     /** Warns if the record delays its partition for a noticeable time. */
@@ -394,7 +404,7 @@ final class FailedRecordTracker {
         }
     }
 
-    boolean isOutage(Throwable exception) {
+    private boolean isOutage(Throwable exception) {
         return exception instanceof MissingTopicException
                 || exception instanceof NoAnswerException
                 || exception instanceof OutageException

@@ -83,7 +83,7 @@ final class GroupLag {
         }
     }
 
-    /** If a new topic ends exactly at the position in the old one, no fetch and no commit shows the change. */
+    /** If the end offset of a recreated topic equals the position in the old topic, no fetch or commit fails. */
     private void checkTopicId(TopicDescription topic, Set<Uuid> readIds) {
         if (lane.cluster.hasSeenOlderTopic(topic.name(), topic.topicId()) && !readIds.contains(topic.topicId())) {
             lane.possiblyRecreated.add(topic.name());

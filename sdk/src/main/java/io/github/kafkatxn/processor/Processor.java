@@ -39,7 +39,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     final ClusterCheck check;
     final List<Lane> lanes;
 
-    /** Held while a lane creates a consumer. Kafka runs one login at a time, and a stop must not wait for all. */
+    /** Held while a lane creates a consumer. Kafka runs one login at a time; a stop waits only for the running one. */
     final Object consumerCreation = new Object();
 
     private final AtomicInteger openLanes;

@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.serde.TopicSerdes;
+import io.github.kafkatxn.internal.serde.TopicSerdes.SerdeException;
 import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
 import io.github.kafkatxn.processor.OutputTopics.NoAnswerException;
 import io.github.kafkatxn.processor.StopReason.Kind;
@@ -230,7 +231,8 @@ final class TransformWorker {
         return ofSend instanceof NoAnswerException
                 || ofSend instanceof MissingTopicException
                 || ofSend instanceof OutageException
-                || (!rejected && Causes.find(ofSend, failures::isOutage) != null);
+                || ofSend instanceof SerdeException
+                || (!rejected && failures.isNotCausedByRecord(ofSend));
     }
 
     private boolean failed(
