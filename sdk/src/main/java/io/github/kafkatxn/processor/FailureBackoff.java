@@ -144,15 +144,16 @@ final class FailureBackoff {
      *
      * @return how long to wait before its records are sent again
      */
-    Duration beforeResend(TransactionContents batch, TxnError error) {
+    Duration beforeResend(TransactionContents batch, TxnError reason) {
+        // In a consumer group, the offsets have shown an abort, or other members have taken over the partitions.
+        boolean unknown = lane.settings.shareGroup && reason.inDoubt();
+        TxnError error = unknown ? reason : withoutDoubt(reason);
         Duration pause = backoffAfter(error);
         if (isPermanent(error)) {
             // No further attempt can succeed, so the stop must not wait for one.
             lane.commits.close();
         }
         if (!lane.stop.isRequested()) {
-            // In a consumer group, the offsets have shown an abort, or other members have taken over the partitions.
-            boolean unknown = lane.settings.shareGroup && error.inDoubt();
             String outcome = (unknown ? "may be committed; " : "was not committed; ")
                     + (unknown && lane.guarantee() == Guarantee.EXACTLY_ONCE
                             ? "the group can deliver its records again"
@@ -166,8 +167,20 @@ final class FailureBackoff {
                     outcome,
                     error.description());
         }
-        lane.notifyListeners(listener -> listener.onTransactionRetry(lane.number, error, batch.records.size()));
+        lane.notifyListeners(listener -> listener.onTransactionRetry(lane.number, reason, batch.records.size()));
         return pause;
+    }
+
+    private static TxnError withoutDoubt(TxnError error) {
+        return new TxnError(
+                error.operation(),
+                error.category(),
+                error.action(),
+                error.cause(),
+                error.partitions(),
+                false,
+                error.recordLevel(),
+                error.message().replace(" The transaction may be committed.", ""));
     }
 
     /** {@return how long to wait before the next attempt; longer after each failure in a row} */

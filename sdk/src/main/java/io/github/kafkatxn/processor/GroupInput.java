@@ -579,10 +579,9 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
                 boolean wasCommitted = equal && !smaller;
                 Settlement settlement = wasCommitted ? Settlement.COMMITTED : Settlement.NOT_COMMITTED;
                 LOG.warn(
-                        "{}: the coordinator did not answer a commit. The committed offsets show that the "
-                                + "transaction was {}",
+                        "{}: a commit was in doubt. The committed offsets show that the transaction was {}",
                         lane,
-                        wasCommitted ? "committed" : "not committed; sending its outputs again");
+                        wasCommitted ? "committed" : "not committed");
                 lane.notifyListeners(listener -> listener.onSettled(lane.number, settlement));
                 return Optional.of(wasCommitted);
             } catch (KafkaException e) {

@@ -68,7 +68,10 @@ public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
         // A ConfigException has its own advice. The processor ends its transactions itself.
         String message = error.cause() instanceof ConfigException
                 ? error.description()
-                : error.message().replace("abort an open transaction or close the producer, and ", "");
+                : error.message()
+                        .replace("abort an open transaction or close the producer, and ", "")
+                        .replaceFirst(
+                                "close this producer, (change .*?), then create one[^)]*\\)", "$1 before trying again");
         return of(configuration ? Kind.CONFIGURATION : Kind.UNEXPECTED, message, error.cause());
     }
 

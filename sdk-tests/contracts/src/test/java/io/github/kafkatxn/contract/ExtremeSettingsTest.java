@@ -3,6 +3,8 @@ package io.github.kafkatxn.contract;
 import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.ShareProcessor;
@@ -48,6 +50,7 @@ import org.apache.kafka.common.metrics.JmxReporter;
 import org.apache.kafka.common.metrics.Monitorable;
 import org.apache.kafka.common.metrics.PluginMetrics;
 import org.apache.kafka.common.metrics.Sensor;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.authenticator.AbstractLogin.DefaultLoginCallbackHandler;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.apache.kafka.common.serialization.Deserializer;
@@ -362,6 +365,28 @@ class ExtremeSettingsTest extends ProcessorContract {
         }));
 
         assertThat(awaitStop(processor)).asString().contains("CONFIGURATION", problem);
+    }
+
+    @Test
+    void aCommitWithoutPermissionGivesAdviceThatFitsAProcessor() {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+        FaultRule denied = target.cluster()
+                .faults()
+                .on(ApiKey.END_TXN)
+                .everyTime()
+                .answerWith(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+        try {
+            Processor processor = start(withDefaults(topics).on(topics.input(), topics.copy()));
+
+            assertThat(awaitStop(processor))
+                    .asString()
+                    .contains("Next: change the permissions")
+                    .endsWith("before trying again.")
+                    .doesNotContain("may be committed", "seek");
+        } finally {
+            denied.remove();
+        }
     }
 
     @Test
