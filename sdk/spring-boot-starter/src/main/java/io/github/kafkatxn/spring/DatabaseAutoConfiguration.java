@@ -33,7 +33,8 @@ import org.springframework.context.annotation.Scope;
 import org.springframework.core.Ordered;
 
 /**
- * With {@code kafka-txn-jdbc} and a {@link DataSource}, creates the beans {@link Database} and {@link OutboxTemplate}.
+ * With {@code kafka-txn-jdbc} and a {@link DataSource}, creates the bean {@link Database}. With the name of an outbox,
+ * also creates {@link OutboxTemplate}.
  */
 @AutoConfiguration(
         after = KafkaTxnAutoConfiguration.class,
@@ -119,15 +120,11 @@ public final class DatabaseAutoConfiguration {
     /** Each bean receives its own template, so that Spring can create the outbox and its tables before that bean. */
     @Bean(TEMPLATE)
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)
+    @ConditionalOnProperty(OUTBOX_NAME)
     OutboxTemplate kafkaTxnOutboxTemplate(
-            KafkaTxnProperties properties,
             @Qualifier(OUTBOX) ObjectProvider<Outbox> outbox,
             DataSource dataSource,
             ConfigurableListableBeanFactory beans) {
-        if (properties.outbox().name() == null) {
-            throw new IllegalArgumentException("the OutboxTemplate needs an outbox: set " + OUTBOX_NAME
-                    + " to a name that all instances of this application share, such as shop-outbox");
-        }
         // The outbox needs JPA, and an entity listener may need a template. Creating the outbox now would be a cycle.
         if (!TransactionManagers.awaitsJpa(beans)) {
             outbox.getObject();

@@ -6,9 +6,7 @@ import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.core.annotation.Order;
 
-/**
- * Names the dependencies of an {@link OutboxTemplate}. Runs before Spring's analyzer, which advises to define the bean.
- */
+/** Says what an {@link OutboxTemplate} needs. Runs before Spring's analyzer, which advises to define the bean. */
 @Order(0)
 final class OutboxFailureAnalyzer extends AbstractFailureAnalyzer<NoSuchBeanDefinitionException> {
     @Override
@@ -18,7 +16,8 @@ final class OutboxFailureAnalyzer extends AbstractFailureAnalyzer<NoSuchBeanDefi
         }
         return new FailureAnalysis(
                 "A bean needs an OutboxTemplate, but the starter has not created one.",
-                "Add the dependencies kafka-txn-jdbc and spring-boot-starter-jdbc (or spring-boot-starter-data-jpa)."
+                "Set kafka-txn.outbox.name to a name that all instances of this application share, such as shop-outbox."
+                        + " Check that you have the dependencies kafka-txn-jdbc and spring-boot-starter-jdbc (or spring-boot-starter-data-jpa)."
                         + " In a test slice such as @DataJpaTest, replace the OutboxTemplate with @MockitoBean.",
                 cause);
     }

@@ -4,6 +4,7 @@ import static io.github.kafkatxn.spring.TestApplications.eventually;
 import static io.github.kafkatxn.spring.TestApplications.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
@@ -260,9 +261,13 @@ class OutboxTest {
     }
 
     @Test
-    void theTemplateWithoutAnOutboxNamesTheProperty() {
-        withoutName.run(context -> assertThatThrownBy(() -> context.getBean(OutboxTemplate.class))
-                .hasMessageContaining("set kafka-txn.outbox.name"));
+    void withoutAnOutboxThereIsNoTemplateAndTheAnalysisNamesTheProperty() {
+        withoutName.run(context -> {
+            assertThat(context.getBeanProvider(OutboxTemplate.class).getIfAvailable())
+                    .isNull();
+            Throwable failure = catchThrowable(() -> context.getBean(OutboxTemplate.class));
+            assertThat(new OutboxFailureAnalyzer().analyze(failure).getAction()).contains("Set kafka-txn.outbox.name");
+        });
     }
 
     @Test
