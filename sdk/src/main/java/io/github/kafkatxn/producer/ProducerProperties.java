@@ -99,6 +99,8 @@ final class ProducerProperties {
                 "max.block.ms=" + block + " must be at most callTimeout=" + callTimeout.toMillis() + " ms");
         long batch = number(parsed, ProducerConfig.BATCH_SIZE_CONFIG);
         long buffer = number(parsed, ProducerConfig.BUFFER_MEMORY_CONFIG);
+        // From this size on, KafkaProducer never returns from send for a record without a key.
+        require(batch < 1 << 30, "batch.size=" + batch + " must be below 1073741824 (1 GiB)");
         require(
                 batch <= buffer,
                 "batch.size=" + batch + " must be at most buffer.memory=" + buffer

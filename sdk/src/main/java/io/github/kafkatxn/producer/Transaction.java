@@ -1,6 +1,7 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.RecordData;
+import io.github.kafkatxn.internal.client.RecordParts;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
 import io.github.kafkatxn.result.Action;
@@ -344,7 +345,7 @@ public final class Transaction<K, V> {
             TxnError error = core.failure(Operation.SEND, exception, Condition.USABLE);
             // A record without a partition has not reached the buffer, so a serializer may have thrown the exception.
             if (exception instanceof TimeoutException && metadata.partition() != RecordMetadata.UNKNOWN_PARTITION) {
-                error = error.withDetail(TimeoutAdvice.ofDelivery(core.settings));
+                error = error.withDetail(deliveryAdvice());
             }
             // Many exceptions do not say in which topic a person must change something.
             fail(
@@ -432,7 +433,15 @@ public final class Transaction<K, V> {
                 ? "records were not delivered within " + deadline.limit().toMillis() + " ms"
                 : "flush failed";
         return fail(core.failure(Operation.SEND, new TimeoutException(what, late), Condition.USABLE)
-                .withDetail(TimeoutAdvice.ofDelivery(core.settings)));
+                .withDetail(deliveryAdvice()));
+    }
+
+    private String deliveryAdvice() {
+        String split = RecordParts.hasSplitBatches(core.client.metrics())
+                ? "A broker has rejected a record batch of this producer as too large. If this timeout repeats, a record is"
+                        + " probably larger than max.message.bytes of its topic. "
+                : "";
+        return split + TimeoutAdvice.ofDelivery(core.settings);
     }
 
     TransactionStats stats() {

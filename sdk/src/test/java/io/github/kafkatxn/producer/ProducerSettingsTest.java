@@ -207,6 +207,10 @@ class ProducerSettingsTest {
                 invalid(b -> b.property("transaction.timeout.ms", 0), "transaction.timeout.ms=0", "at least 1"),
                 invalid(b -> b.property("transaction.timeout.ms", -5), "transaction.timeout.ms=-5", "at least 1"),
                 invalid(b -> b.property("batch.size", "many"), "many", "batch.size"),
+                invalid(
+                        b -> b.property("batch.size", 1 << 30).property("buffer.memory", 1L << 31),
+                        "batch.size=1073741824",
+                        "below 1073741824"),
                 invalid(b -> b.property("buffer.memory", 65_535), "batch.size=65536", "at most buffer.memory=65535"),
                 invalid(b -> b.property("compression.type", "zip"), "zip", "compression.type"),
                 invalid(b -> b.bootstrapServers("localhost"), "bootstrap.servers=localhost", "host:port"),

@@ -416,6 +416,25 @@ abstract class PoolContract extends ProducerContract {
         assertThat(probe().committedValues(out)).isEmpty();
     }
 
+    @Test
+    void withoutAPoolTheTimeoutAfterATinyRecordNamesTheRejectedSize() {
+        String out = smallTopic();
+        var producer = ready(settings()
+                .property("request.timeout.ms", 2_000)
+                .property("delivery.timeout.ms", 3_000)
+                .property("linger.ms", 500));
+        Calls.fetchMetadata(producer, out);
+        var transaction = producer.beginTransaction().orElseThrow();
+
+        var sends = Stream.of("x".repeat(20_000), "x")
+                .map(value -> transaction.send(new ProducerRecord<>(out, "key", value)))
+                .toList();
+
+        assertThat(transaction.commit().error().orElseThrow().message())
+                .contains("has rejected a record batch of this producer as too large");
+        assertThat(sends).anyMatch(Future::isDone);
+    }
+
     /** The first record is the largest one, but the broker accepts it. The first attempt times out. */
     @Test
     void aTinyRecordDoesNotHideARecordThatIsTooLargeAfterCompression() {
