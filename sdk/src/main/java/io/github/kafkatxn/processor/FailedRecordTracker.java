@@ -111,7 +111,7 @@ final class FailedRecordTracker {
             return false;
         }
         // For example, Future.get() wraps the Error of a broken deployment, which would fail every record.
-        Throwable error = Causes.find(thrown, e -> e instanceof LinkageError || e instanceof OutOfMemoryError);
+        Throwable error = Causes.find(thrown, FailedRecordTracker::isBrokenDeployment);
         if (error != null && !rejected) {
             lane.stop(StopReason.unexpected("the transform for " + record, error));
             return false;
@@ -146,13 +146,23 @@ final class FailedRecordTracker {
                 : null;
     }
 
+    private static boolean isBrokenDeployment(Throwable cause) {
+        return cause instanceof LinkageError || cause instanceof OutOfMemoryError;
+    }
+
     private static boolean isAccessDenied(Throwable cause) {
         return cause instanceof AuthenticationException || cause instanceof AuthorizationException;
     }
 
     /** {@return whether an exception shows an outage, missing permissions or a mistake in the application} */
     boolean isNotCausedByRecord(Throwable thrown) {
-        return Causes.find(thrown, cause -> isOutage(cause) || isAccessDenied(cause)) != null
+        return Causes.find(
+                                thrown,
+                                cause -> isOutage(cause)
+                                        || cause instanceof SerdeException
+                                        || isAccessDenied(cause)
+                                        || isBrokenDeployment(cause))
+                        != null
                 || ApplicationMistakes.describe(thrown) != null;
     }
 
@@ -404,7 +414,7 @@ final class FailedRecordTracker {
         }
     }
 
-    private boolean isOutage(Throwable exception) {
+    boolean isOutage(Throwable exception) {
         return exception instanceof MissingTopicException
                 || exception instanceof NoAnswerException
                 || exception instanceof OutageException

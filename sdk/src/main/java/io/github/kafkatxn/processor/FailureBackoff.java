@@ -145,8 +145,9 @@ final class FailureBackoff {
      * @return how long to wait before its records are sent again
      */
     Duration beforeResend(TransactionContents batch, TxnError reason) {
-        // In a consumer group, the offsets have shown an abort, or other members have taken over the partitions.
-        boolean unknown = lane.settings.shareGroup && reason.inDoubt();
+        // In a consumer group, the offsets have shown an abort, unless other members have taken over the partitions.
+        boolean takenOver = batch.isTakenOver();
+        boolean unknown = reason.inDoubt() && (lane.settings.shareGroup || takenOver);
         TxnError error = unknown ? reason : withoutDoubt(reason);
         Duration pause = backoffAfter(error);
         if (isPermanent(error)) {
@@ -154,17 +155,21 @@ final class FailureBackoff {
             lane.commits.close();
         }
         if (!lane.stop.isRequested()) {
-            String outcome = (unknown ? "may be committed; " : "was not committed; ")
-                    + (unknown && lane.guarantee() == Guarantee.EXACTLY_ONCE
-                            ? "the group can deliver its records again"
-                            : (batch.records.isEmpty() ? "trying" : "sending its outputs") + " again in "
-                                    + pause.toMillis() + " ms");
+            String next;
+            if (takenOver) {
+                next = "the next owners of its partitions continue at the committed offsets";
+            } else if (unknown && lane.guarantee() == Guarantee.EXACTLY_ONCE) {
+                next = "the group can deliver its records again";
+            } else {
+                next = (batch.records.isEmpty() ? "trying" : "sending its outputs") + " again in " + pause.toMillis()
+                        + " ms";
+            }
             LOG.warn(
                     "{}: a transaction with {}{} {}. Reason: {}",
                     lane,
                     batch.records.isEmpty() ? "only offsets" : batch.records.size() + " input records",
                     batch.topics.isEmpty() ? "" : " and outputs for " + batch.topics,
-                    outcome,
+                    (unknown ? "may be committed; " : "was not committed; ") + next,
                     error.description());
         }
         lane.notifyListeners(listener -> listener.onTransactionRetry(lane.number, reason, batch.records.size()));

@@ -382,7 +382,7 @@ final class ShareInput implements Input {
     private void drop(Collection<BufferedRecord> records) throws InterruptedException {
         if (!records.isEmpty()) {
             LOG.warn(
-                    "{}: this member no longer processes {} records, because their locks have ended or "
+                    "{}: this member no longer processes {} of its records, because their locks have ended or "
                             + "end soon, or their commit is in doubt. The group delivers them again unless they are committed",
                     lane,
                     records.size());

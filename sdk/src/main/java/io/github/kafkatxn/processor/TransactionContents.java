@@ -42,4 +42,10 @@ final class TransactionContents {
     boolean hasLostPartition() {
         return offsets.keySet().stream().anyMatch(queue -> queue.lost);
     }
+
+    /** {@return whether this member has lost the partitions of all records or, without records, of all offsets} */
+    boolean isTakenOver() {
+        Set<PartitionQueue> queues = records.isEmpty() ? offsets.keySet() : last.keySet();
+        return !queues.isEmpty() && queues.stream().allMatch(queue -> queue.lost);
+    }
 }

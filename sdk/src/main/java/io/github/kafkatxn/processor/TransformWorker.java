@@ -228,11 +228,16 @@ final class TransformWorker {
     private boolean takesPrecedence(Throwable ofSend, Exception thrown) {
         // If a serializer times out, only the transform can know whether the record is the cause.
         boolean rejected = Causes.find(thrown, RejectedRecordException.class::isInstance) != null;
-        return ofSend instanceof NoAnswerException
+        if (ofSend instanceof NoAnswerException
                 || ofSend instanceof MissingTopicException
-                || ofSend instanceof OutageException
-                || ofSend instanceof SerdeException
-                || (!rejected && failures.isNotCausedByRecord(ofSend));
+                || ofSend instanceof OutageException) {
+            return true;
+        }
+        if (rejected) {
+            return ofSend instanceof SerdeException;
+        }
+        // The transform may know that a failure of the serde is only temporary.
+        return Causes.find(thrown, failures::isOutage) == null && failures.isNotCausedByRecord(ofSend);
     }
 
     private boolean failed(

@@ -3,8 +3,6 @@ package io.github.kafkatxn.contract;
 import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.cluster.fault.ApiKey;
-import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.ShareProcessor;
@@ -43,14 +41,12 @@ import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
-import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.metrics.JmxReporter;
 import org.apache.kafka.common.metrics.Monitorable;
 import org.apache.kafka.common.metrics.PluginMetrics;
 import org.apache.kafka.common.metrics.Sensor;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.authenticator.AbstractLogin.DefaultLoginCallbackHandler;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.apache.kafka.common.serialization.Deserializer;
@@ -58,13 +54,11 @@ import org.apache.kafka.common.serialization.ListSerializer;
 import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.Serializer;
-import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Settings and topics that are far from the usual ones. */
 class ExtremeSettingsTest extends ProcessorContract {
@@ -329,64 +323,6 @@ class ExtremeSettingsTest extends ProcessorContract {
                 start(withDefaults(topics).on(Topic.of(topics.in(), Serdes::String, Incomplete::new), topics.copy()));
 
         assertThat(awaitStop(processor)).asString().contains("CONFIGURATION", "no registry URL");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"no registry URL", "wrong password", "has returned null"})
-    void aBrokenSerdeStopsTheProcessorEvenIfTheTransformHidesTheCause(String problem) {
-        class Broken implements Serde<String> {
-            @Override
-            public Serializer<String> serializer() {
-                return switch (problem) {
-                    case "no registry URL" -> throw new IllegalStateException(problem);
-                    case "wrong password" ->
-                        (topic, value) -> {
-                            throw new AuthenticationException(problem);
-                        };
-                    default -> null;
-                };
-            }
-
-            @Override
-            public Deserializer<String> deserializer() {
-                return new StringDeserializer();
-            }
-        }
-        Topics topics = topics(1);
-        Topic<String, String> output = Topic.of(topics.out(), Serdes::String, Broken::new);
-        feed(topics, 0, 1);
-
-        Processor processor = start(withDefaults(topics).on(topics.input(), (record, outputs) -> {
-            try {
-                outputs.send(output, record.key(), record.value());
-            } catch (RuntimeException e) {
-                throw new IllegalStateException("cannot send");
-            }
-        }));
-
-        assertThat(awaitStop(processor)).asString().contains("CONFIGURATION", problem);
-    }
-
-    @Test
-    void aCommitWithoutPermissionGivesAdviceThatFitsAProcessor() {
-        Topics topics = topics(1);
-        feed(topics, 0, 1);
-        FaultRule denied = target.cluster()
-                .faults()
-                .on(ApiKey.END_TXN)
-                .everyTime()
-                .answerWith(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
-        try {
-            Processor processor = start(withDefaults(topics).on(topics.input(), topics.copy()));
-
-            assertThat(awaitStop(processor))
-                    .asString()
-                    .contains("Next: change the permissions")
-                    .endsWith("before trying again.")
-                    .doesNotContain("may be committed", "seek");
-        } finally {
-            denied.remove();
-        }
     }
 
     @Test

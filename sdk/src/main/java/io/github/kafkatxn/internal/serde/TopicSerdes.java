@@ -88,7 +88,8 @@ public final class TopicSerdes implements AutoCloseable {
 
         private <T> T create(Supplier<T> plugin) {
             try {
-                return RecordData.withMetrics(Objects.requireNonNull(plugin.get(), "the serde has returned null"));
+                return RecordData.withMetrics(
+                        Objects.requireNonNull(plugin.get(), "serializer() or deserializer() has returned null"));
             } catch (RuntimeException e) {
                 throw new SerdeException(topic, e);
             }

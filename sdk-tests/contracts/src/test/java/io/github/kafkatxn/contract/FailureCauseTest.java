@@ -1,0 +1,160 @@
+package io.github.kafkatxn.contract;
+
+import static io.github.kafkatxn.contract.ClusterProbe.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.processor.OutageException;
+import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.Topic;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.SerializationException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.Deserializer;
+import org.apache.kafka.common.serialization.Serde;
+import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.serialization.Serializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** If a failure has several descriptions, a processor acts on the right one and reports it. */
+class FailureCauseTest extends ProcessorContract {
+    @AutoClose
+    private final ReferenceClusterTarget target = ReferenceClusterTarget.start(2);
+
+    @Override
+    protected KafkaTarget target() {
+        return target;
+    }
+
+    static Stream<Arguments> brokenSerializers() {
+        return Stream.of(
+                broken("no registry URL", () -> {
+                    throw new IllegalStateException("no registry URL");
+                }),
+                broken("has returned null", () -> null),
+                broken("wrong password", () -> throwing(new AuthenticationException("wrong password"))),
+                broken(
+                        "avro/Schema",
+                        () -> throwing(new SerializationException(new NoClassDefFoundError("avro/Schema")))));
+    }
+
+    @ParameterizedTest
+    @MethodSource("brokenSerializers")
+    void aBrokenSerdeStopsTheProcessorEvenIfTheTransformHidesTheCause(
+            String problem, Supplier<Serializer<String>> serializer) {
+        Processor processor = copy(topics(1), serializer, failure -> new IllegalStateException("cannot send"));
+
+        assertThat(awaitStop(processor)).asString().contains(problem);
+    }
+
+    @Test
+    void theTransformCanDeclareAFailureOfTheSerdeAsAnOutage() {
+        Topics topics = topics(1);
+        AtomicInteger calls = new AtomicInteger();
+        Serializer<String> serializer = (topic, value) -> {
+            if (calls.incrementAndGet() <= 2) {
+                throw new AuthenticationException("the token has expired");
+            }
+            return new StringSerializer().serialize(topic, value);
+        };
+
+        copy(topics, () -> serializer, failure -> new OutageException("the token is being renewed", failure));
+
+        eventually("the output")
+                .until(() -> probe().committedValues(topics.out()).size() == 1);
+    }
+
+    @Test
+    void aCommitWithoutPermissionGivesAdviceThatFitsAProcessor() {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+        FaultRule denied = target.cluster()
+                .faults()
+                .on(ApiKey.END_TXN)
+                .everyTime()
+                .answerWith(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+        try {
+            Processor processor = start(withDefaults(topics).on(topics.input(), topics.copy()));
+
+            assertThat(awaitStop(processor))
+                    .asString()
+                    .contains("Next: change the permissions")
+                    .endsWith("before trying again.")
+                    .doesNotContain("may be committed", "seek");
+        } finally {
+            denied.remove();
+        }
+    }
+
+    @Test
+    void aCommitStaysInDoubtIfTheLaneLosesItsPartitions() {
+        Topics topics = topics(1);
+        FaultRule lost =
+                target.cluster().faults().on(ApiKey.END_TXN).everyTime().dropAfterHandling();
+        try (CapturedLog log = new CapturedLog()) {
+            start(withDefaults(topics)
+                    .consumerProperty("group.protocol", "classic")
+                    .consumerProperty("heartbeat.interval.ms", 200)
+                    .on(topics.input(), topics.copy()));
+            feed(topics, 0, 1);
+            lost.awaitHit();
+
+            target.cluster()
+                    .faults()
+                    .on(ApiKey.HEARTBEAT)
+                    .answerWith(Errors.UNKNOWN_MEMBER_ID)
+                    .awaitHit();
+
+            eventually("the warning")
+                    .until(() -> !log.lines("a transaction with").isEmpty());
+            assertThat(log.lines("a transaction with").get(0)).contains("may be committed; the next owners");
+        } finally {
+            lost.remove();
+        }
+    }
+
+    /** Starts a processor that copies one record, and replaces each exception of {@code send}. */
+    private Processor copy(
+            Topics topics, Supplier<Serializer<String>> serializer, UnaryOperator<RuntimeException> replace) {
+        Topic<String, String> output = Topic.of(topics.out(), Serdes::String, () -> new Serde<>() {
+            @Override
+            public Serializer<String> serializer() {
+                return serializer.get();
+            }
+
+            @Override
+            public Deserializer<String> deserializer() {
+                return new StringDeserializer();
+            }
+        });
+        feed(topics, 0, 1);
+        return start(withDefaults(topics).on(topics.input(), (record, outputs) -> {
+            try {
+                outputs.send(output, record.key(), record.value());
+            } catch (RuntimeException e) {
+                throw replace.apply(e);
+            }
+        }));
+    }
+
+    private static Arguments broken(String problem, Supplier<Serializer<String>> serializer) {
+        return Arguments.of(problem, serializer);
+    }
+
+    private static Serializer<String> throwing(RuntimeException exception) {
+        return (topic, value) -> {
+            throw exception;
+        };
+    }
+}
