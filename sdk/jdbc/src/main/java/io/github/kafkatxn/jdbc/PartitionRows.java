@@ -50,7 +50,6 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
         if (position.lockId != 0) {
             throw new ConfigException("The transform for " + topic + "-" + partition
                     + " has committed the database transaction itself, for example with COMMIT, TRUNCATE or a stored procedure."
-                    + " Spring also commits if a beforeCommit callback throws a checked exception."
                     + " The database may contain changes of the records from "
                     + (position.offset < 0 ? "the committed offset of the group" : "offset " + position.offset)
                     + " on, which the processor would apply again. Remove the commit from the transform, undo these changes,"

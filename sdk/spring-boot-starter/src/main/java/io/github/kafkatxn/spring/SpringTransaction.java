@@ -243,6 +243,9 @@ final class SpringTransaction implements JdbcTransaction {
 
     @Override
     public void commit() {
+        if (hasCallbacks()) {
+            CheckedExceptionGuard.install();
+        }
         try {
             manager.commit(status);
         } catch (Exception e) {

@@ -176,6 +176,30 @@ class JpaTest {
     }
 
     @Test
+    void aCheckedExceptionOfACallbackBeforeTheCommitRollsBack(ReferenceCluster kafka) {
+        application(kafka).run(context -> {
+            createWallet(context);
+            List.of("booked", "rejected", "booked").forEach(order -> kafka.produce("orders", null, order));
+            TransactionSynchronization audit = new TransactionSynchronization() {
+                @Override
+                public void beforeCommit(boolean readOnly) {
+                    throwUndeclared(new IOException("the audit has failed"));
+                }
+            };
+
+            process(kafka, context, (connection, order, outputs) -> {
+                context.getBean(JdbcTemplate.class).update("UPDATE wallet SET version = version + 1");
+                if (order.value().equals("rejected")) {
+                    TransactionSynchronizationManager.registerSynchronization(audit);
+                }
+            });
+
+            assertThat(storedVersion(context)).isEqualTo(2);
+            assertThat(kafka.records("dead")).extracting(TopicRecord::value).containsExactly("rejected");
+        });
+    }
+
+    @Test
     void aJdbcTransactionManagerJoinsTheTransactionOfJpa(ReferenceCluster kafka) {
         application(kafka).run(context -> {
             createWallet(context);
