@@ -69,6 +69,7 @@ public final class Transaction<K, V> {
     private final TransactionEnd<K, V> end;
     private final TransactionInputs<K, V> inputs;
     private final boolean hasInterceptors;
+    private final double earlierSplits;
 
     private long records;
     private boolean flushed = true;
@@ -78,6 +79,7 @@ public final class Transaction<K, V> {
         this.end = new TransactionEnd<>(core, this);
         this.inputs = new TransactionInputs<>(core, this, end);
         this.hasInterceptors = core.settings.properties().containsKey(ProducerConfig.INTERCEPTOR_CLASSES_CONFIG);
+        this.earlierSplits = RecordParts.splitBatches(core.client.metrics());
     }
 
     /**
@@ -437,9 +439,9 @@ public final class Transaction<K, V> {
     }
 
     private String deliveryAdvice() {
-        String split = RecordParts.hasSplitBatches(core.client.metrics())
-                ? "A broker has rejected a record batch of this producer as too large. If this timeout repeats, a record is"
-                        + " probably larger than max.message.bytes of its topic. "
+        String split = RecordParts.splitBatches(core.client.metrics()) > earlierSplits
+                ? "A broker has rejected a record batch of this transaction as too large. If the brokers are available,"
+                        + " a record is probably larger than max.message.bytes of its topic. "
                 : "";
         return split + TimeoutAdvice.ofDelivery(core.settings);
     }

@@ -431,8 +431,31 @@ abstract class PoolContract extends ProducerContract {
                 .toList();
 
         assertThat(transaction.commit().error().orElseThrow().message())
-                .contains("has rejected a record batch of this producer as too large");
+                .contains("has rejected a record batch of this transaction as too large");
         assertThat(sends).anyMatch(Future::isDone);
+    }
+
+    @Test
+    void anEarlierSplitDoesNotExplainALaterTimeout() {
+        String out = smallTopic();
+        var producer = ready(withCallTimeout(Duration.ofSeconds(5)).property("linger.ms", 500));
+        Calls.fetchMetadata(producer, out);
+        var valid = producer.beginTransaction().orElseThrow();
+        var sends = Stream.of("x", "y")
+                .map(value -> valid.send(new ProducerRecord<>(out, "key", value.repeat(6_000))))
+                .toList();
+        Calls.retry(valid::commit).orElseThrow();
+        assertThat(sends).allMatch(Future::isDone);
+        var transaction = producer.beginTransaction().orElseThrow();
+
+        Pause pause = pauseBrokers();
+        try (pause) {
+            assertThat(transaction.send(new ProducerRecord<>(out, "x"))).isNotDone();
+
+            assertThat(transaction.flush().error().orElseThrow().message())
+                    .contains("not delivered")
+                    .doesNotContain("has rejected");
+        }
     }
 
     /** The first record is the largest one, but the broker accepts it. The first attempt times out. */

@@ -69,10 +69,15 @@ public final class RecordParts {
      * @param metrics the metrics of the producer
      */
     public static boolean hasSplitBatches(Map<MetricName, ? extends Metric> metrics) {
+        return splitBatches(metrics) > 0;
+    }
+
+    /** {@return how many record batches a producer with these metrics has split since its start} */
+    public static double splitBatches(Map<MetricName, ? extends Metric> metrics) {
         return metrics.values().stream()
-                .anyMatch(metric -> metric.metricName().name().equals("batch-split-total")
-                        && metric.metricValue() instanceof Double splits
-                        && splits > 0);
+                .filter(metric -> metric.metricName().name().equals("batch-split-total"))
+                .mapToDouble(metric -> metric.metricValue() instanceof Double splits ? splits : 0)
+                .sum();
     }
 
     /** {@return the parts of these records} */
