@@ -524,7 +524,7 @@ class OnH2Test extends DatabaseContract {
 
             Shop.await(() -> outbox.failure().toString().contains("Partition 99"));
             assertThat(outbox.failure().toString())
-                    .contains("Check that the brokers respond", "the partition does not exist, create it");
+                    .contains("respond within max.block.ms", "the partition does not exist, create it");
         }
     }
 
