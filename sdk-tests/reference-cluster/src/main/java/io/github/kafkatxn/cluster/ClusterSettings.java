@@ -241,7 +241,7 @@ public final class ClusterSettings {
          */
         public Builder advertisedHost(String name) {
             // An IPv6 address has at least two colons.
-            if (name.isBlank() || name.matches("[^:]*:[^:]*|.*[/\\s].*")) {
+            if (name.isBlank() || name.matches("[^:]*:[^:]*|.*([/,\\s]|]:).*")) {
                 throw new IllegalArgumentException("the advertised host is \"" + name
                         + "\", but must be a host name or an IP address without a port");
             }

@@ -34,7 +34,7 @@ class ClusterSettingsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "localhost:9092", "PLAINTEXT://localhost:9092", "local host"})
+    @ValueSource(strings = {"", "localhost:9092", "PLAINTEXT://localhost:9092", "local host", "[::1]:9092", "a,b"})
     void theAdvertisedHostMustBeAHostWithoutAPort(String host) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ClusterSettings.builder().advertisedHost(host))
