@@ -111,7 +111,7 @@ final class FailedRecordTracker {
             return false;
         }
         // For example, Future.get() wraps the Error of a broken deployment, which would fail every record.
-        Throwable error = Causes.find(thrown, FailedRecordTracker::isBrokenDeployment);
+        Throwable error = Causes.find(thrown, FailedRecordTracker::isErrorOfJvm);
         if (error != null && !rejected) {
             lane.stop(StopReason.unexpected("the transform for " + record, error));
             return false;
@@ -146,7 +146,7 @@ final class FailedRecordTracker {
                 : null;
     }
 
-    private static boolean isBrokenDeployment(Throwable cause) {
+    private static boolean isErrorOfJvm(Throwable cause) {
         return cause instanceof LinkageError || cause instanceof OutOfMemoryError;
     }
 
@@ -161,7 +161,7 @@ final class FailedRecordTracker {
                                 cause -> isOutage(cause)
                                         || cause instanceof SerdeException
                                         || isAccessDenied(cause)
-                                        || isBrokenDeployment(cause))
+                                        || isErrorOfJvm(cause))
                         != null
                 || ApplicationMistakes.describe(thrown) != null;
     }

@@ -156,10 +156,10 @@ final class FailureBackoff {
         }
         if (!lane.stop.isRequested()) {
             String next;
-            if (takenOver) {
-                next = "the next owners of its partitions continue at the committed offsets";
-            } else if (unknown && lane.guarantee() == Guarantee.EXACTLY_ONCE) {
+            if (lane.settings.shareGroup && (takenOver || (unknown && lane.guarantee() == Guarantee.EXACTLY_ONCE))) {
                 next = "the group can deliver its records again";
+            } else if (takenOver) {
+                next = "the next owners of its partitions continue at the committed offsets";
             } else {
                 next = (batch.records.isEmpty() ? "trying" : "sending its outputs") + " again in " + pause.toMillis()
                         + " ms";
@@ -172,7 +172,7 @@ final class FailureBackoff {
                     (unknown ? "may be committed; " : "was not committed; ") + next,
                     error.description());
         }
-        lane.notifyListeners(listener -> listener.onTransactionRetry(lane.number, reason, batch.records.size()));
+        lane.notifyListeners(listener -> listener.onTransactionRetry(lane.number, error, batch.records.size()));
         return pause;
     }
 

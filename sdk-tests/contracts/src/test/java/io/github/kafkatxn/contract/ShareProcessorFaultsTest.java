@@ -76,6 +76,20 @@ class ShareProcessorFaultsTest extends ShareFaults {
         assertThat(lost.hits()).isEqualTo(1);
     }
 
+    @Test
+    void theWarningAboutACommitInDoubtFitsAShareGroup() {
+        Topics topics = shareTopics(1);
+        feed(topics, 0, 20);
+        try (CapturedLog log = new CapturedLog()) {
+            startWithACommitInDoubt(topics, false, topics.copy());
+
+            eventually("the warning")
+                    .until(() -> !log.lines("may be committed; the group can deliver its records again")
+                            .isEmpty());
+        }
+        assertAllDone(topics);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aCommitInDoubtDuplicatesNoRecord(boolean committed) {
