@@ -219,7 +219,8 @@ public final class ClusterSettings {
         }
 
         /**
-         * Sets the address on which the nodes listen. By default, only clients on this machine can connect.
+         * Sets the address on which the nodes listen. By default, only clients on this machine can connect. Unless
+         * clients can reach this address as {@code localhost}, also set {@link #advertisedHost}.
          *
          * @param address a host name or IP address of this machine; {@code 0.0.0.0} for all its addresses
          * @return this
