@@ -145,9 +145,9 @@ final class FailureBackoff {
      * @return how long to wait before its records are sent again
      */
     Duration beforeResend(TransactionContents batch, TxnError reason) {
-        // In a consumer group, the offsets have shown an abort, unless other members have taken over the partitions.
+        // In a consumer group, the offsets have shown an abort, unless the lane stops or has lost the partitions.
         boolean takenOver = batch.isTakenOver();
-        boolean unknown = reason.inDoubt() && (lane.settings.shareGroup || takenOver);
+        boolean unknown = reason.inDoubt() && (lane.settings.shareGroup || takenOver || lane.isStopping());
         TxnError error = unknown ? reason : withoutDoubt(reason);
         Duration pause = backoffAfter(error);
         if (isPermanent(error)) {

@@ -7,7 +7,11 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.Topic;
+import io.github.kafkatxn.result.TxnError;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -119,6 +123,32 @@ class FailureCauseTest extends ProcessorContract {
             eventually("the warning")
                     .until(() -> !log.lines("a transaction with").isEmpty());
             assertThat(log.lines("a transaction with").get(0)).contains("may be committed; the next owners");
+        } finally {
+            lost.remove();
+        }
+    }
+
+    @Test
+    void aCommitStaysInDoubtIfTheProcessorStops() {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+        List<TxnError> errors = new CopyOnWriteArrayList<>();
+        ProcessorListener listener = new ProcessorListener() {
+            @Override
+            public void onTransactionRetry(int lane, TxnError error, int records) {
+                errors.add(error);
+            }
+        };
+        FaultRule lost =
+                target.cluster().faults().on(ApiKey.END_TXN).everyTime().dropAfterHandling();
+        try {
+            Processor processor = start(withDefaults(topics).listener(listener).on(topics.input(), topics.copy()));
+            lost.awaitHit();
+
+            processor.close();
+
+            eventually("the event").until(() -> !errors.isEmpty());
+            assertThat(errors).first().matches(TxnError::inDoubt);
         } finally {
             lost.remove();
         }
