@@ -115,6 +115,10 @@ public final class KafkaTxnAutoConfiguration {
             throw new IllegalArgumentException("the TransactionPool needs a prefix for its transactional ids: set"
                     + " kafka-txn.pool.transactional-id, or omit it and set spring.application.name");
         }
+        if (pool.producerProperties().containsKey(ProducerConfig.TRANSACTIONAL_ID_CONFIG)) {
+            throw new IllegalArgumentException("kafka-txn.pool.producer-properties must not contain transactional.id:"
+                    + " set kafka-txn.pool.transactional-id instead");
+        }
         Map<String, Object> producer =
                 clients.producerWithoutPartitioner(POOL, "kafka-txn.pool", pool.producerProperties());
         return KafkaTxnProperties.withPrefixInErrors("kafka-txn.pool", () -> {

@@ -139,6 +139,7 @@ class ConfigurationTest {
     @CsvSource(delimiter = '|', textBlock = """
             producers=0             | kafka-txn.pool: producers=0
             transactional-id=       | set kafka-txn.pool.transactional-id
+            producer-properties.transactional.id=a | set kafka-txn.pool.transactional-id instead
             transactional-id=${POD} | kafka-txn.pool.transactional-id=${POD} contains a placeholder without a value
             """)
     void aWrongPropertyOfThePoolNamesThePool(String property, String message) {
