@@ -55,7 +55,7 @@ import org.apache.kafka.common.TopicPartition;
  * <tr><td>{@code kafka.txn.outages.duration}</td><td>timer</td><td></td>
  * <td>duration of outages that have ended</td></tr>
  * <tr><td>{@code kafka.txn.transaction.retries}</td><td>counter</td><td>{@code category}</td>
- * <td>transactions that were not committed, and whose outputs are sent again; in a share group, also commits in doubt</td></tr>
+ * <td>transactions that were not committed, and whose outputs are sent again; also commits whose outcome the lane cannot find out</td></tr>
  * <tr><td>{@code kafka.txn.producers.recreated}</td><td>counter</td><td></td>
  * <td>producers that were replaced by a new one</td></tr>
  * <tr><td>{@code kafka.txn.position.resets}</td><td>counter</td><td></td>

@@ -118,7 +118,9 @@ final class TransactionEnd<K, V> {
         if (!core.prepareEnd(ProducerState.ABORT_PENDING)) {
             return TxnResult.failure(UsageErrors.wrongState(Operation.ABORT, core.state()));
         }
-        Deadline limit = offsetsUnanswered ? Deadline.in(core.shortAbort()) : deadline;
+        // Without its I/O thread, KafkaProducer cannot send the abort.
+        boolean blocked = offsetsUnanswered || !ProducerInternals.isRunning(core.client);
+        Deadline limit = blocked ? Deadline.in(core.shortAbort()) : deadline;
         RuntimeException failure = core.calls.untilAnswered(Operation.ABORT, limit, core.client::abortTransaction);
         if (failure == null) {
             return ended(Outcome.ABORTED, transaction.failure().orElse(null));
@@ -128,7 +130,7 @@ final class TransactionEnd<K, V> {
             return dead(UsageErrors.closedMeanwhile(Operation.ABORT, failure, false));
         }
         unansweredAborts++;
-        boolean hopeless = offsetsUnanswered || unansweredAborts >= MAX_UNANSWERED_ABORTS;
+        boolean hopeless = blocked || unansweredAborts >= MAX_UNANSWERED_ABORTS;
         Condition condition = hopeless ? Condition.UNUSABLE : Condition.COMPLETING;
         TxnError error =
                 ErrorClassifier.classify(Operation.ABORT, failure, condition).withCause(withEarlierFailure(failure));

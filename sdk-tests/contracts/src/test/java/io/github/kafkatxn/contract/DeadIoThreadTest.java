@@ -1,6 +1,7 @@
 package io.github.kafkatxn.contract;
 
 import static io.github.kafkatxn.contract.Calls.retry;
+import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.producer.Transaction;
@@ -68,9 +69,28 @@ class DeadIoThreadTest extends ProducerContract {
         closeAfterTest(result.orElseThrow());
     }
 
-    /** The coordinator moves to a broker that was not running until now, so the producer must open a connection. */
     @Test
     void aCommitIsNotRepeatedForever() {
+        TxnResult<TransactionStats> commit = retry(beginBeforeFailingConnection()::commit);
+
+        assertThat(FAIL).isFalse();
+        assertThat(commit.action()).isNotEqualTo(Optional.of(Action.RETRY_CALL));
+    }
+
+    @Test
+    void anAbortNeedsANewProducer() {
+        Transaction<String, String> transaction = beginBeforeFailingConnection();
+        assertThat(transaction.abort().isSuccess()).isFalse();
+        String ioThread = "kafka-producer-network-thread | producer-" + transaction.transactionalId();
+        eventually("the end of the I/O thread")
+                .until(() -> Thread.getAllStackTraces().keySet().stream()
+                        .noneMatch(thread -> thread.getName().equals(ioThread)));
+
+        assertThat(transaction.abort().action()).contains(Action.RECREATE);
+    }
+
+    /** The coordinator moves to a broker that was not running until now, so the producer must open a connection. */
+    private Transaction<String, String> beginBeforeFailingConnection() {
         String out = topic("out");
         String id = unique("id");
         target.cluster().stopNode(1);
@@ -81,10 +101,6 @@ class DeadIoThreadTest extends ProducerContract {
         target.cluster().startNode(1);
         target.cluster().moveTransactionCoordinator(id, 1);
         FAIL.set(true);
-
-        TxnResult<TransactionStats> commit = retry(transaction::commit);
-
-        assertThat(FAIL).isFalse();
-        assertThat(commit.action()).isNotEqualTo(Optional.of(Action.RETRY_CALL));
+        return transaction;
     }
 }

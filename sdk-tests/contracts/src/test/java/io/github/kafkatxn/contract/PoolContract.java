@@ -458,6 +458,22 @@ abstract class PoolContract extends ProducerContract {
         }
     }
 
+    /** Each large record fits alone, but not together with a tiny one. The first attempt times out. */
+    @Test
+    void recordsAtTheLimitOfTheTopicAreCommittedBetweenTinyOnes() {
+        String out = smallTopic();
+        List<String> values = List.of("x".repeat(9_927), "x", "y".repeat(9_927), "y");
+        var settings = settings().property("request.timeout.ms", 2_000).property("delivery.timeout.ms", 3_000);
+
+        BatchResult result = pool(settings, 1, StringSerializer::new)
+                .run(
+                        Duration.ofSeconds(30),
+                        batch -> values.forEach(value -> batch.send(new ProducerRecord<>(out, value))));
+
+        assertThat(result).isInstanceOf(BatchResult.Committed.class);
+        assertThat(probe().committedValues(out)).isEqualTo(values);
+    }
+
     /** The first record is the largest one, but the broker accepts it. The first attempt times out. */
     @Test
     void aTinyRecordDoesNotHideARecordThatIsTooLargeAfterCompression() {

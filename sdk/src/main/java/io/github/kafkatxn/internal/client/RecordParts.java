@@ -31,6 +31,9 @@ public final class RecordParts {
     private final int mostParts;
     private final boolean compressed;
 
+    /** A record that fits alone can exceed the limit together with a tiny one. */
+    private final int marginBytes;
+
     /** The size of the largest record of each topic in the earlier parts. */
     private final Map<String, Integer> accepted = new HashMap<>();
 
@@ -40,16 +43,17 @@ public final class RecordParts {
     private final Set<String> topicsWithTinyRecords = new HashSet<>();
     private int count = 1;
 
-    private RecordParts(int alwaysValidBytes, int exactParts, int mostParts, boolean compressed) {
+    private RecordParts(int alwaysValidBytes, int exactParts, int mostParts, boolean compressed, int marginBytes) {
         this.alwaysValidBytes = alwaysValidBytes;
         this.exactParts = exactParts;
         this.mostParts = mostParts;
         this.compressed = compressed;
+        this.marginBytes = marginBytes;
     }
 
     /** Makes few parts, and finds the usual records that are too large. */
     public static RecordParts forFirstAttempt() {
-        return new RecordParts(LARGE_BYTES, 32, 32, false);
+        return new RecordParts(LARGE_BYTES, 32, 32, false, 0);
     }
 
     /**
@@ -59,7 +63,7 @@ public final class RecordParts {
      * @param properties the properties of the producer
      */
     public static RecordParts afterTimeout(Map<String, Object> properties) {
-        return new RecordParts(TINY_BYTES, 64, 128, RecordSize.compresses(properties));
+        return new RecordParts(TINY_BYTES, 64, 128, RecordSize.compresses(properties), TINY_BYTES);
     }
 
     /**
@@ -117,8 +121,9 @@ public final class RecordParts {
     }
 
     private boolean mayBeTooLarge(int size, int largestValid) {
+        boolean mayExceedLimit = compressed || size + marginBytes > largestValid;
         return count <= exactParts
-                ? size > largestValid || (compressed && size > LARGE_BYTES)
+                ? size > largestValid || (mayExceedLimit && size > LARGE_BYTES)
                 : size - largestValid > largestValid / 4;
     }
 }
