@@ -237,11 +237,16 @@ final class ShareInput implements Input {
         return buffered;
     }
 
+    /** {@return the time between two renewals} While it holds records, the lane may poll only to renew their locks. */
+    private double renewalNanos() {
+        return Math.min(lockNanos, settings.maxPollInterval.toNanos()) * RENEW_AFTER;
+    }
+
     /** Runs the requests of the commit threads, and renews the acquisition locks in time. */
     @Override
     public void serve(Duration timeout) throws InterruptedException {
-        double locked = (System.nanoTime() - lockedSince) / (double) lockNanos;
-        if (!acquired.isEmpty() && locked > (canRenew ? RENEW_AFTER : RELEASE_AFTER)) {
+        long locked = System.nanoTime() - lockedSince;
+        if (!acquired.isEmpty() && locked > (canRenew ? renewalNanos() : lockNanos * RELEASE_AFTER)) {
             renewLocks();
         }
         Runnable first = requests.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
@@ -517,8 +522,7 @@ final class ShareInput implements Input {
             possibleDuplicates(batch.records, error);
         }
         Pending pending = inTransaction.get(batch);
-        if (pending != null
-                && System.nanoTime() - pending.lockedSince() > lockNanos * RENEW_AFTER - MARKER_DELAY.toNanos()) {
+        if (pending != null && System.nanoTime() - pending.lockedSince() > renewalNanos() - MARKER_DELAY.toNanos()) {
             lane.stop.pause(MARKER_DELAY);
         }
         takeBack(batch, record -> isLost(record, error));

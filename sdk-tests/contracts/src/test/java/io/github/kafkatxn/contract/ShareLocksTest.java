@@ -56,6 +56,31 @@ class ShareLocksTest {
             assertThat(awaitStop(processor).kind()).isEqualTo(StopReason.Kind.CONFIGURATION);
         }
 
+        @Test
+        void theLaneStaysInTheGroupIfThePollIntervalIsShorterThanTheLocks() {
+            Topics topics = shareTopics(1);
+            configureGroup(topics, Duration.ofSeconds(30));
+            feed(topics, 0, 1);
+            FaultRule acknowledgements = target.cluster()
+                    .faults()
+                    .on(ApiKey.SHARE_ACKNOWLEDGE)
+                    .everyTime()
+                    .observe();
+            try (CapturedLog log = new CapturedLog()) {
+                start(settings(topics)
+                        .consumerProperty("max.poll.interval.ms", 8_000)
+                        .on(topics.input(), (record, outputs) -> {
+                            eventually("two renewals").until(() -> acknowledgements.hits() >= 2);
+                            topics.copy().transform(record, outputs);
+                        }));
+
+                awaitShareLagZero(topics);
+                assertThat(log.lines("poll timeout has expired")).noneMatch(line -> line.contains(topics.group()));
+            } finally {
+                acknowledgements.remove();
+            }
+        }
+
         /** The lane polls while its record is part of a transaction. These polls renew no lock. */
         @Test
         void locksAreRenewedWhileEachTransactionAborts() {
