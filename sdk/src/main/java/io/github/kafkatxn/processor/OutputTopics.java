@@ -82,7 +82,7 @@ final class OutputTopics implements AutoCloseable {
     void open() {
         try {
             partitioner = lane.settings.newPartitioner(lane.number);
-        } catch (RuntimeException e) {
+        } catch (Exception e) {
             String problem =
                     Causes.withAll("The partitioner (partitioner.class) cannot be created or configured: " + e, e);
             lane.stop(StopReason.of(Kind.CONFIGURATION, problem, e));

@@ -10,6 +10,7 @@ import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.result.TxnError;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -45,6 +46,10 @@ class FailureCauseTest extends ProcessorContract {
         return Stream.of(
                 broken("no registry URL", () -> {
                     throw new IllegalStateException("no registry URL");
+                }),
+                broken("no schema file", () -> {
+                    UndeclaredExceptionsTest.sneak(new IOException("no schema file"));
+                    return new StringSerializer();
                 }),
                 broken("has returned null", () -> null),
                 broken("wrong password", () -> throwing(new AuthenticationException("wrong password"))),

@@ -90,7 +90,7 @@ public final class TopicSerdes implements AutoCloseable {
             try {
                 return RecordData.withMetrics(
                         Objects.requireNonNull(plugin.get(), "serializer() or deserializer() has returned null"));
-            } catch (RuntimeException e) {
+            } catch (Exception e) {
                 throw new SerdeException(topic, e);
             }
         }
