@@ -237,7 +237,10 @@ final class ShareInput implements Input {
         return buffered;
     }
 
-    /** {@return the time between two renewals} While it holds records, the lane may poll only to renew their locks. */
+    /**
+     * {@return the time between two renewals} During a slow transform, the renewals are the only polls. So they must
+     * also happen within {@code max.poll.interval.ms}.
+     */
     private double renewalNanos() {
         return Math.min(lockNanos, settings.maxPollInterval.toNanos()) * RENEW_AFTER;
     }

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** If a failure has several descriptions, a processor acts on the right one and reports it. */
+/** A processor reports the real cause of a failure, even if the transform hides it or a commit is in doubt. */
 class FailureCauseTest extends ProcessorContract {
     @AutoClose
     private final ReferenceClusterTarget target = ReferenceClusterTarget.start(2);

@@ -31,7 +31,7 @@ public final class RecordParts {
     private final int mostParts;
     private final boolean compressed;
 
-    /** A record that fits alone can exceed the limit together with a tiny one. */
+    /** A record within this many bytes of the largest accepted one can exceed the limit together with a tiny one. */
     private final int marginBytes;
 
     /** The size of the largest record of each topic in the earlier parts. */
