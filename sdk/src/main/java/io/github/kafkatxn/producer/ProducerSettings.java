@@ -270,7 +270,7 @@ public final class ProducerSettings {
         /**
          * Sets one property of Kafka's producer.
          *
-         * @param name as in {@link ProducerConfig}
+         * @param name as in {@link ProducerConfig}. {@code key.serializer} and {@code value.serializer} have no effect
          * @param value its value
          * @return this
          */

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.producer;
 
+import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.client.RecordData;
 import io.github.kafkatxn.internal.client.RecordParts;
 import io.github.kafkatxn.internal.wire.Deadline;
@@ -374,7 +375,10 @@ public final class Transaction<K, V> {
     @Nullable
     TxnError awaitDelivery(Deadline deadline, Deadline endOfTurn, BooleanSupplier hasOtherWork) {
         RuntimeException late = core.calls.once(Operation.SEND, endOfTurn, core.client::flush);
-        while (late instanceof TimeoutException && !deadline.hasPassed() && !hasOtherWork.getAsBoolean()) {
+        while (late instanceof TimeoutException
+                && !deadline.hasPassed()
+                && !hasOtherWork.getAsBoolean()
+                && ProducerInternals.isRunning(core.client)) {
             late = core.calls.once(Operation.SEND, deadline.within(CHECK_INTERVAL), core.client::flush);
         }
         flushed = late == null;

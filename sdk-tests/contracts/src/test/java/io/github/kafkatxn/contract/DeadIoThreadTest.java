@@ -5,16 +5,23 @@ import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.producer.Transaction;
+import io.github.kafkatxn.producer.TransactionPool;
 import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.TxnResult;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.clients.producer.ProducerInterceptor;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.metrics.KafkaMetric;
 import org.apache.kafka.common.metrics.MetricsReporter;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -54,6 +61,42 @@ class DeadIoThreadTest extends ProducerContract {
         public void configure(Map<String, ?> configs) {}
     }
 
+    /** Throws on the I/O thread, when a broker has accepted a record. */
+    public static final class FailingInterceptor implements ProducerInterceptor<byte[], byte[]> {
+        @Override
+        public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
+            return record;
+        }
+
+        @Override
+        public void onAcknowledgement(RecordMetadata metadata, Exception exception) {
+            if (FAIL.compareAndSet(true, false)) {
+                throw new OutOfMemoryError("Java heap space");
+            }
+        }
+
+        @Override
+        public void close() {}
+
+        @Override
+        public void configure(Map<String, ?> configs) {}
+    }
+
+    @Test
+    void aPoolSendsTheBatchAgainWithANewProducer() {
+        String out = topic("out");
+        FAIL.set(true);
+        var settings = settings().property("interceptor.classes", FailingInterceptor.class.getName());
+        try (var pool = TransactionPool.<String, String>start(
+                settings.build(), 1, StringSerializer::new, StringSerializer::new)) {
+            BatchResult result = pool.run(Duration.ofSeconds(30), batch -> batch.send(new ProducerRecord<>(out, "a")));
+
+            assertThat(FAIL).isFalse();
+            assertThat(result).isInstanceOf(BatchResult.Committed.class);
+            assertThat(probe().committedValues(out)).containsExactly("a");
+        }
+    }
+
     @Test
     void initSucceedsIfItIsRepeated() {
         FAIL.set(true);
@@ -91,9 +134,9 @@ class DeadIoThreadTest extends ProducerContract {
 
     /** The coordinator moves to a broker that was not running until now, so the producer must open a connection. */
     private Transaction<String, String> beginBeforeFailingConnection() {
+        target.cluster().stopNode(1);
         String out = topic("out");
         String id = unique("id");
-        target.cluster().stopNode(1);
         TransactionalProducer<String, String> producer = ready(withShortCallTimeout()
                 .transactionalId(id)
                 .property("metric.reporters", FailingReporter.class.getName()));

@@ -172,7 +172,8 @@ public final class Outbox implements AutoCloseable {
          * Sets a property of the producer and the serializers. The other clients of the relay also use the connection
          * properties, such as those for TLS and SASL.
          *
-         * @param name as in {@link ProducerConfig}, except {@code transactional.id} and {@code partitioner.class}
+         * @param name as in {@link ProducerConfig}, except {@code transactional.id} and {@code partitioner.class}.
+         *     {@code key.serializer} and {@code value.serializer} have no effect
          * @param value its value
          * @return this
          */
