@@ -146,8 +146,8 @@ final class FailureBackoff {
      */
     Duration beforeResend(TransactionContents batch, TxnError reason) {
         // In a consumer group, the offsets have shown an abort, unless the lane stops or has lost the partitions.
-        boolean takenOver = batch.isTakenOver();
-        boolean unknown = reason.inDoubt() && (lane.settings.shareGroup || takenOver || lane.isStopping());
+        boolean lost = batch.hasLostAllPartitions();
+        boolean unknown = reason.inDoubt() && (lane.settings.shareGroup || lost || lane.isStopping());
         TxnError error = unknown ? reason : withoutDoubt(reason);
         Duration pause = backoffAfter(error);
         if (isPermanent(error)) {
@@ -156,9 +156,9 @@ final class FailureBackoff {
         }
         if (!lane.stop.isRequested()) {
             String next;
-            if (lane.settings.shareGroup && (takenOver || (unknown && lane.guarantee() == Guarantee.EXACTLY_ONCE))) {
+            if (lane.settings.shareGroup && (lost || (unknown && lane.guarantee() == Guarantee.EXACTLY_ONCE))) {
                 next = "the group can deliver its records again";
-            } else if (takenOver) {
+            } else if (lost) {
                 next = "the next owners of its partitions continue at the committed offsets";
             } else {
                 next = (batch.records.isEmpty() ? "trying" : "sending its outputs") + " again in " + pause.toMillis()

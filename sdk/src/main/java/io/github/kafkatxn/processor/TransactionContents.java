@@ -44,7 +44,7 @@ final class TransactionContents {
     }
 
     /** {@return whether this member has lost the partitions of all records or, without records, of all offsets} */
-    boolean isTakenOver() {
+    boolean hasLostAllPartitions() {
         Set<PartitionQueue> queues = records.isEmpty() ? offsets.keySet() : last.keySet();
         return !queues.isEmpty() && queues.stream().allMatch(queue -> queue.lost);
     }

@@ -10,7 +10,8 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
  * Makes Spring roll back if a {@code beforeCommit} callback throws a checked exception, as Kotlin code can. Otherwise
  * Spring would commit the changes, or leave the transaction open.
  *
- * <p>The guard takes the place of the callbacks until Spring calls it. It then registers them again, and calls them.
+ * <p>The guard takes the place of the callbacks until Spring calls it. The guard then registers them again, and calls
+ * them.
  */
 final class CheckedExceptionGuard implements TransactionSynchronization {
     private final List<TransactionSynchronization> callbacks = TransactionSynchronizationManager.getSynchronizations();
