@@ -116,7 +116,8 @@ final class TopicRecords {
                             VerificationGuard.NONE);
         });
         if (result.error() != Errors.NONE) {
-            throw new IllegalArgumentException("topic " + topic + " rejects the record: " + result.message());
+            throw new IllegalArgumentException("topic " + topic + " rejects the record: "
+                    + result.recordErrors().getOrDefault(0, result.message()));
         }
     }
 

@@ -34,6 +34,20 @@ import org.junit.jupiter.api.Timeout;
 class TopicRecordsTest {
 
     @Test
+    void produceNamesTheReasonOfARejection() {
+        ClusterSettings settings = ClusterSettings.builder()
+                .nodeProperty("log.cleanup.policy", "compact")
+                .build();
+        try (ReferenceCluster compacting = ReferenceCluster.start(settings)) {
+            compacting.createTopics("a");
+
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> compacting.produce("a", null, "v"))
+                    .withMessageContaining("must have a key");
+        }
+    }
+
+    @Test
     void recordsGoToThePartitionThatAProducerChooses(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("a:7", "b:7");
         try (var producer = producer(kafka, Map.of())) {
