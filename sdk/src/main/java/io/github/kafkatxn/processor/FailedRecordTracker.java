@@ -138,7 +138,7 @@ final class FailedRecordTracker {
     private static @Nullable String configurationProblem(Throwable cause, boolean rejected, BufferedRecord record) {
         String message = StopReason.withoutPeriod(cause.getMessage());
         if (cause instanceof SerdeException) {
-            return message + ". Correct the serde, or the properties of the consumers and producers";
+            return message + ". Correct the serde, or the properties of the consumers and producers. Input: " + record;
         }
         return !rejected && isAccessDenied(cause)
                 ? message + ". Correct the credentials or the permissions of the serde or the transform. Input: "

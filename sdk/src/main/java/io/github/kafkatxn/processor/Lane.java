@@ -100,7 +100,7 @@ final class Lane {
         thread.start();
     }
 
-    private void run() throws InterruptedException {
+    private void run() {
         int started = 0;
         RUNNING.incrementAndGet();
         try {
@@ -127,6 +127,9 @@ final class Lane {
                 }
             }
             finish(newInput);
+        } catch (Throwable e) {
+            // Before the clients are closed, so that the other threads do not try again.
+            stopAfter("a lane", e);
         } finally {
             RUNNING.decrementAndGet();
             close();
@@ -427,14 +430,19 @@ final class Lane {
             CURRENT.set(this);
             try {
                 task.run();
-            } catch (InterruptedException | InterruptException e) {
-                stop(StopReason.of(Kind.REQUESTED, "The thread of " + what + " was interrupted."));
             } catch (Throwable e) {
-                stop(StopReason.unexpected(what, e));
+                stopAfter(what, e);
             } finally {
                 running.countDown();
             }
         };
+    }
+
+    private void stopAfter(String what, Throwable thrown) {
+        stop(
+                thrown instanceof InterruptedException || thrown instanceof InterruptException
+                        ? StopReason.of(Kind.REQUESTED, "The thread of " + what + " was interrupted.")
+                        : StopReason.unexpected(what, thrown));
     }
 
     static Thread daemon(String name, Runnable task) {

@@ -16,7 +16,9 @@ public final class TxnException extends RuntimeException {
         this.error = error;
     }
 
-    /** {@return the error, with the next step} */
+    /**
+     * {@return the error, with the next step} Java serialization does not keep it: a deserialized copy returns null.
+     */
     public TxnError error() {
         return error;
     }

@@ -159,6 +159,29 @@ class FailureCauseTest extends ProcessorContract {
         }
     }
 
+    @Test
+    void aLaneThatFailsDoesNotAnnounceAnotherAttempt() {
+        Topics topics = topics(1);
+        FaultRule init = target.cluster()
+                .faults()
+                .on(ApiKey.INIT_PRODUCER_ID)
+                .everyTime()
+                .holdAnswer();
+        try (CapturedLog log = new CapturedLog()) {
+            Processor processor = start(withDefaults(topics)
+                    .threadFactory(task -> {
+                        init.awaitHit();
+                        return null;
+                    })
+                    .on(topics.input(), topics.copy()));
+
+            assertThat(awaitStop(processor)).asString().contains("threadFactory has returned no thread");
+            assertThat(log.lines("trying again. Reason")).noneMatch(line -> line.contains("closed"));
+        } finally {
+            init.remove();
+        }
+    }
+
     /** Starts a processor that copies one record, and replaces each exception of {@code send}. */
     private Processor copy(
             Topics topics, Supplier<Serializer<String>> serializer, UnaryOperator<RuntimeException> replace) {
