@@ -111,7 +111,7 @@ final class FailedRecordTracker {
             return false;
         }
         // For example, Future.get() wraps the Error of a broken deployment, which would fail every record.
-        Throwable error = Causes.find(thrown, FailedRecordTracker::isErrorOfJvm);
+        Throwable error = Causes.find(thrown, FailedRecordTracker::isLinkageOrMemoryError);
         if (error != null && !rejected) {
             lane.stop(StopReason.unexpected("the transform for " + record, error));
             return false;
@@ -146,7 +146,7 @@ final class FailedRecordTracker {
                 : null;
     }
 
-    private static boolean isErrorOfJvm(Throwable cause) {
+    private static boolean isLinkageOrMemoryError(Throwable cause) {
         return cause instanceof LinkageError || cause instanceof OutOfMemoryError;
     }
 
@@ -161,7 +161,7 @@ final class FailedRecordTracker {
                                 cause -> isOutage(cause)
                                         || cause instanceof SerdeException
                                         || isAccessDenied(cause)
-                                        || isErrorOfJvm(cause))
+                                        || isLinkageOrMemoryError(cause))
                         != null
                 || ApplicationMistakes.describe(thrown) != null;
     }

@@ -128,7 +128,7 @@ final class Lane {
             }
             finish(newInput);
         } catch (Throwable e) {
-            // Before the clients are closed, so that the other threads do not try again.
+            // Request the stop first. Otherwise the other threads would try again with closed clients.
             stopAfter("a lane", e);
         } finally {
             RUNNING.decrementAndGet();

@@ -49,8 +49,8 @@ public final class Outbox implements AutoCloseable {
      * @param name the same in all instances, such as {@code shop-outbox}. The transactional id begins with it. The
      *     relay stores its position in a compacted topic with this name, which it creates if necessary. Do not use the
      *     name of a topic of your application. An outbox with another name needs its own table: pass a database with
-     *     another {@linkplain Database#withTablePrefix prefix}. Otherwise the relay of the first outbox sends its
-     *     records, to the servers of the first outbox
+     *     another {@linkplain Database#withTablePrefix prefix}. Otherwise the relay of the first outbox also sends the
+     *     records of the second outbox, and they reach the brokers of the first outbox
      */
     public static Builder builder(Database database, String bootstrapServers, String name) {
         return new Builder(database, bootstrapServers, name);
