@@ -163,7 +163,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> instance(String name) {
-        this.instance = name;
+        this.instance = Objects.requireNonNull(name, "instance");
         return this;
     }
 

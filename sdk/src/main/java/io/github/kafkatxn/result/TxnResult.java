@@ -7,7 +7,7 @@ import java.util.function.Function;
  * The result of a call: a value, or an error in one of the five categories of KIP-1050.
  *
  * <p>Only the {@linkplain TxnError#action() action} of the error says what to do next, because errors of one category
- * can need different actions. {@link #fold} requires a function for each category.
+ * can need different actions. One overload of {@code fold} requires a function for each category.
  *
  * <pre>{@code
  * TxnResult<TransactionStats> committed = transaction.commit();

@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.metrics.TransactionMetrics;
@@ -92,6 +93,15 @@ class ProcessorBuilderTest {
                 .producerProperty("transaction.timeout.ms", transaction));
 
         assertThat(settings.producer.properties()).containsEntry("delivery.timeout.ms", expected);
+    }
+
+    /** For example, the application passes an environment variable that is not set. */
+    @Test
+    @SuppressWarnings("NullAway")
+    void anInstanceNameMustNotBeNull() {
+        assertThatNullPointerException()
+                .isThrownBy(() -> builder("localhost:9092").instance(null))
+                .withMessage("instance");
     }
 
     @Test
