@@ -8,7 +8,8 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * Plans a fault for requests. Chain the calls in this order: selectors such as {@link #topic}, how often the fault
  * happens, such as {@link #times}, and the effect, such as {@link #dropAfterHandling()}. The last call creates the
- * rule, and the rule applies at once. Not thread-safe.
+ * rule, and the rule applies at once. A second choice of how often the fault happens throws an
+ * {@link IllegalStateException}. Not thread-safe.
  *
  * <p>At most one rule changes what happens to a request: the oldest rule that selects it and is due. A rule with
  * {@code onCall(3)}, for example, leaves the first two requests to later rules.
@@ -149,8 +150,9 @@ public interface Fault extends Selection<Fault> {
     FaultRule answerAsOfNow();
 
     /**
-     * The node handles the request normally, and the rule only counts it, so that a test can wait for it. Other rules
-     * still apply to the same request, and {@link FaultPlan#verifyUsed()} ignores this rule.
+     * The node handles the request normally, and the rule only counts it, so that a test can wait for it. To count more
+     * than the first request, call {@link #everyTime()} before. Other rules still apply to the same request, and
+     * {@link FaultPlan#verifyUsed()} ignores this rule.
      *
      * @return the rule
      */

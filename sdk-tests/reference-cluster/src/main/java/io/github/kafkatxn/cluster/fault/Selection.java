@@ -7,7 +7,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 /**
  * Selects requests. A request must match all selectors. A selector throws an {@link IllegalArgumentException} if
  * requests of the API key have no such field, for example {@link #group} for Produce. The message lists the selectors
- * that fit.
+ * that fit. A second call of {@link #topic}, {@link #topicId} or {@link #partition} throws an
+ * {@link IllegalStateException}.
  *
  * @param <S> the type that the selectors return, so that calls can be chained
  */

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.cluster.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.RawClient;
@@ -45,6 +46,20 @@ class FaultPlanTest {
             assertThat(client.apiVersions().errorCode()).isZero();
         }
         all.awaitHits(4);
+    }
+
+    @Test
+    void aSecondChoiceDoesNotReplaceTheFirst(ReferenceCluster cluster) {
+        Fault fault =
+                cluster.faults().on(ApiKey.PRODUCE).topic("a").partition(0).onCall(3);
+        TransactionFault transaction = cluster.faults().onTransaction("t").everyTime();
+
+        assertThatIllegalStateException().isThrownBy(() -> fault.topic("b")).withMessageContaining("topic(a)");
+        assertThatIllegalStateException().isThrownBy(() -> fault.partition(1)).withMessageContaining("partition(0)");
+        assertThatIllegalStateException().isThrownBy(() -> fault.times(2)).withMessageContaining("on call 3");
+        assertThatIllegalStateException().isThrownBy(transaction::once).withMessageContaining("every time");
+        fault.observe().remove();
+        transaction.holdBeforeMarkers().remove();
     }
 
     @Test

@@ -24,6 +24,7 @@ final class FaultBuilder extends SelectionBuilder<Fault> implements Fault {
 
     private final Faults plan;
     private Trigger trigger = Trigger.ONCE;
+    private boolean triggerChosen;
 
     FaultBuilder(Faults plan, Optional<MessageFormat> format, int nodes) {
         super(format, nodes);
@@ -195,6 +196,10 @@ final class FaultBuilder extends SelectionBuilder<Fault> implements Fault {
     }
 
     private Fault trigger(Trigger next) {
+        if (triggerChosen) {
+            throw trigger.alreadyChosen();
+        }
+        triggerChosen = true;
         trigger = next;
         return this;
     }

@@ -13,6 +13,7 @@ final class TransactionFaultBuilder implements TransactionFault {
     private final CoordinatorFaults faults;
     private final String transactionalId;
     private Trigger trigger = Trigger.ONCE;
+    private boolean triggerChosen;
     private Ending ending = Ending.BOTH;
 
     private enum Ending {
@@ -100,6 +101,10 @@ final class TransactionFaultBuilder implements TransactionFault {
     }
 
     private TransactionFault trigger(Trigger next) {
+        if (triggerChosen) {
+            throw trigger.alreadyChosen();
+        }
+        triggerChosen = true;
         trigger = next;
         return this;
     }

@@ -18,6 +18,12 @@ record Trigger(int first, int last) {
         return new Trigger(positive("onCall", number), number);
     }
 
+    /** {@return the exception for a second choice, which would silently replace this one} */
+    IllegalStateException alreadyChosen() {
+        return new IllegalStateException("the fault already applies " + this
+                + ": call only one of once, times, onCall and everyTime. For further calls, plan another fault");
+    }
+
     boolean includes(int call) {
         return call >= first && call <= last;
     }
