@@ -1,6 +1,7 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.ProducerInternals;
+import io.github.kafkatxn.internal.client.RecordParts;
 import io.github.kafkatxn.internal.client.RetryClock;
 import io.github.kafkatxn.internal.share.ShareAcknowledgementsSender;
 import io.github.kafkatxn.internal.wire.Deadline;
@@ -11,6 +12,7 @@ import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.DoubleSupplier;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +25,7 @@ final class ProducerCore<K, V> {
 
     final ProducerSettings settings;
     final Producer<K, V> client;
+    final DoubleSupplier splitBatches;
     final OffsetsSender offsets;
     final ShareAcknowledgementsSender shareAcknowledgements;
     final ClientCalls calls;
@@ -45,6 +48,7 @@ final class ProducerCore<K, V> {
     ProducerCore(ProducerSettings settings, Producer<K, V> client, RetryClock clock, ListenerNotifier listeners) {
         this.settings = settings;
         this.client = client;
+        this.splitBatches = RecordParts.splitCounter(client.metrics());
         this.clock = clock;
         this.listeners = listeners;
         this.calls = new ClientCalls(settings, listeners);

@@ -2,7 +2,6 @@ package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.client.RecordData;
-import io.github.kafkatxn.internal.client.RecordParts;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
 import io.github.kafkatxn.result.Action;
@@ -80,7 +79,7 @@ public final class Transaction<K, V> {
         this.end = new TransactionEnd<>(core, this);
         this.inputs = new TransactionInputs<>(core, this, end);
         this.hasInterceptors = core.settings.properties().containsKey(ProducerConfig.INTERCEPTOR_CLASSES_CONFIG);
-        this.earlierSplits = RecordParts.splitBatches(core.client.metrics());
+        this.earlierSplits = core.splitBatches.getAsDouble();
     }
 
     /**
@@ -443,7 +442,7 @@ public final class Transaction<K, V> {
     }
 
     private String deliveryAdvice() {
-        String split = RecordParts.splitBatches(core.client.metrics()) > earlierSplits
+        String split = core.splitBatches.getAsDouble() > earlierSplits
                 ? "A broker has rejected a record batch of this transaction as too large. If the brokers are available,"
                         + " a record is probably larger than max.message.bytes of its topic, or less than 200 bytes below it. "
                 : "";

@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.DoubleSupplier;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
@@ -73,15 +74,16 @@ public final class RecordParts {
      * @param metrics the metrics of the producer
      */
     public static boolean hasSplitBatches(Map<MetricName, ? extends Metric> metrics) {
-        return splitBatches(metrics) > 0;
+        return splitCounter(metrics).getAsDouble() > 0;
     }
 
-    /** {@return how many record batches a producer with these metrics has split since its start} */
-    public static double splitBatches(Map<MetricName, ? extends Metric> metrics) {
-        return metrics.values().stream()
-                .filter(metric -> metric.metricName().name().equals("batch-split-total"))
-                .mapToDouble(metric -> metric.metricValue() instanceof Double splits ? splits : 0)
-                .sum();
+    /** {@return a counter of the record batches that a producer with these metrics has split since its start} */
+    public static DoubleSupplier splitCounter(Map<MetricName, ? extends Metric> metrics) {
+        Metric metric = metrics.values().stream()
+                .filter(each -> each.metricName().name().equals("batch-split-total"))
+                .findAny()
+                .orElse(null);
+        return () -> metric != null && metric.metricValue() instanceof Double splits ? splits : 0;
     }
 
     /** {@return the parts of these records} */
