@@ -333,7 +333,11 @@ final class Settings {
         require(
                 !all.containsKey(AbstractConfig.CONFIG_PROVIDERS_CONFIG) || !builder.groupId.contains("${"),
                 "the group id " + builder.groupId + " must not contain a variable: pass its value to builder(...)");
-        fix(all, ConsumerConfig.GROUP_ID_CONFIG, builder.groupId, "pass the group id to builder(...)");
+        fix(
+                all,
+                ConsumerConfig.GROUP_ID_CONFIG,
+                builder.groupId,
+                "pass the group id to builder(...) (Spring Boot: kafka-txn.processors.<bean>.group-id)");
         rejectSerdes(all, "key.deserializer", "value.deserializer");
         Timeouts.addLoginTimeouts(all);
         // Otherwise reading a deleted topic would create it again.

@@ -28,6 +28,10 @@ final class TransformWorker {
     /** A transform that still runs this long after it was interrupted will probably never return. */
     private static final Duration AFTER_INTERRUPT = Duration.ofSeconds(10);
 
+    private static final String BATCH_ADVICE =
+            ". transformTimeout applies to the whole batch. If the calls for its records"
+                    + " together take too long, increase transformTimeout, or use on(...) instead of onBatch(...)";
+
     /** Longer than the usual timeouts of connection pools and drivers, which report an outage. */
     private static final Duration LONGEST_DATABASE_WAIT = Duration.ofMinutes(5);
 
@@ -94,8 +98,7 @@ final class TransformWorker {
             if (record == null) {
                 throw e;
             }
-            String what = record.queue.route.batchTransform() == null ? "" : "the batch that ends at ";
-            lane.stop(StopReason.unexpected("the transform for " + what + record, e));
+            lane.stop(StopReason.unexpected("the transform for " + inputOf(record), e));
         } finally {
             current = null;
         }
@@ -336,9 +339,10 @@ final class TransformWorker {
                 && System.nanoTime() - interruptedAt > AFTER_INTERRUPT.toNanos()) {
             lane.stop(StopReason.of(
                     Kind.POISON_RECORD,
-                    "The transform for " + record + " took longer than transformTimeout=" + limit
+                    "The transform for " + inputOf(record) + " took longer than transformTimeout=" + limit
                             + " and ignores the interrupt. The stack trace of the cause shows where it waits. If it"
-                            + " waits for another system, give the client of that system a timeout below transformTimeout",
+                            + " waits for another system, give the client of that system a timeout below transformTimeout"
+                            + (isBatch(record) ? BATCH_ADVICE : ""),
                     stackTrace()));
         }
     }
@@ -349,11 +353,19 @@ final class TransformWorker {
                     "{}: the transform for {} has run for {} s (transformTimeout={}). The stack trace shows where it"
                             + " waits. If it waits for another system, give the client of that system a shorter timeout",
                     lane,
-                    record,
+                    inputOf(record),
                     running.toSeconds(),
                     lane.settings.transformTimeout,
                     stackTrace());
         }
+    }
+
+    private static boolean isBatch(BufferedRecord last) {
+        return last.queue.route.batchTransform() != null;
+    }
+
+    private static String inputOf(BufferedRecord last) {
+        return (isBatch(last) ? "the batch that ends at " : "") + last;
     }
 
     private Exception stackTrace() {

@@ -11,8 +11,10 @@ import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.result.TxnError;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -179,6 +181,23 @@ class FailureCauseTest extends ProcessorContract {
             assertThat(log.lines("trying again. Reason")).noneMatch(line -> line.contains("closed"));
         } finally {
             init.remove();
+        }
+    }
+
+    @Test
+    void aSlowBatchIsNotBlamedOnItsLastRecord() {
+        Topics topics = topics(1);
+        feed(topics, 0, 5);
+        Semaphore uninterruptible = new Semaphore(0);
+        try {
+            Processor processor = start(withDefaults(topics)
+                    .transformTimeout(Duration.ofMillis(100))
+                    .shutdownTimeout(Duration.ofSeconds(1))
+                    .onBatch(topics.input(), (records, outputs) -> uninterruptible.acquireUninterruptibly()));
+
+            assertThat(awaitStop(processor)).asString().contains("the batch that ends at", "use on(...) instead");
+        } finally {
+            uninterruptible.release();
         }
     }
 
