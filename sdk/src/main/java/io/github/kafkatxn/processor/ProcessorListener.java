@@ -141,12 +141,16 @@ public interface ProcessorListener {
     default void onOutageEnded(int lane, Duration duration) {}
 
     /**
-     * A transaction was not committed, or its outcome is unknown. The lane sends its outputs again in another
-     * transaction, except those of partitions that it has lost. The lane also calls this method for a commit whose
-     * outcome it cannot find out: during a stop, after it has lost the partitions, or in a share group. In a share
-     * group with {@link Guarantee#EXACTLY_ONCE}, it then releases the records. The lane does not call this method if a
-     * broker has rejected an output, or if an output topic was deleted. It also does not call it for a transaction that
-     * it aborts only because the transaction before it has failed.
+     * A transaction was not committed, or the lane cannot find out its outcome. If it was not committed, the lane sends
+     * its outputs again, except those of records that it has lost.
+     *
+     * <p>In a consumer group, the outcome is unknown only during a stop, or after the lane has lost the partitions. The
+     * lane then sends nothing again, and the next owner continues at the committed offsets. In a share group with
+     * {@link Guarantee#EXACTLY_ONCE}, the lane releases the records after an unknown outcome. With
+     * {@link Guarantee#AT_LEAST_ONCE}, it sends the outputs again.
+     *
+     * <p>The lane does not call this method if a broker has rejected an output, or if an output topic was deleted. It
+     * also does not call it for a transaction that it aborts only because the transaction before it has failed.
      *
      * @param lane number of the lane
      * @param error the reason

@@ -29,8 +29,8 @@ final class TransformWorker {
     private static final Duration AFTER_INTERRUPT = Duration.ofSeconds(10);
 
     private static final String BATCH_ADVICE =
-            ". transformTimeout applies to the whole batch. If the calls for its records"
-                    + " together take too long, increase transformTimeout, or use on(...) instead of onBatch(...)";
+            ". transformTimeout applies to the whole batch. If a batch needs more time, increase"
+                    + " transformTimeout, or use on(...) instead of onBatch(...)";
 
     /** Longer than the usual timeouts of connection pools and drivers, which report an outage. */
     private static final Duration LONGEST_DATABASE_WAIT = Duration.ofMinutes(5);
