@@ -214,7 +214,8 @@ public final class ClusterState {
     /**
      * Reads the state of a transactional id from its transaction coordinator.
      *
-     * @param transactionalId the transactional id
+     * @param transactionalId the complete transactional id. Pools and processors append a suffix, which
+     *     {@link #transactionSteps} shows
      * @return the state; empty if no producer has initialised this transactional id
      */
     public Optional<Transaction> transaction(String transactionalId) {

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -216,11 +217,19 @@ public final class ReferenceCluster implements AutoCloseable {
      * Makes another node the transaction coordinator of a transactional id. Other transactional ids move with it if
      * their state is in the same partition of {@code __transaction_state}.
      *
-     * @param transactionalId the transactional id; some producer must have used transactions before
+     * @param transactionalId the transactional id; some producer must have used transactions before. For a pool, pass
+     *     the id from its settings; for a processor, pass its group id. This moves all their producers that are
+     *     initialised
      * @param node the id of the new coordinator, a running node
      */
     public void moveTransactionCoordinator(String transactionalId, int node) {
-        moveLeader(transactionPartition(transactionalId), node);
+        Stream<String> withSuffix = state().transactionSteps(Integer.MAX_VALUE).stream()
+                .map(ClusterState.TransactionStep::transactionalId)
+                .filter(id -> id.startsWith(transactionalId + "/"));
+        Stream.concat(Stream.of(transactionalId), withSuffix)
+                .map(this::transactionPartition)
+                .distinct()
+                .forEach(partition -> moveLeader(partition, node));
     }
 
     /**
@@ -238,7 +247,8 @@ public final class ReferenceCluster implements AutoCloseable {
      * Finds the partition of {@code __transaction_state} for a transactional id. Its leader is the transaction
      * coordinator.
      *
-     * @param transactionalId the transactional id
+     * @param transactionalId the complete transactional id. Pools and processors append a suffix, which
+     *     {@link ClusterState#transactionSteps} shows
      * @return the partition
      */
     public TopicPartition transactionPartition(String transactionalId) {

@@ -121,6 +121,20 @@ class LifecycleTest {
         }
     }
 
+    @Test
+    void theCoordinatorsOfIdsWithASuffixMoveToo() throws Exception {
+        try (ReferenceCluster cluster = start()) {
+            cluster.createTopics("orders");
+            commit(cluster, "orders", "job/a/0");
+            TopicPartition partition = cluster.transactionPartition("job/a/0");
+            int next = (cluster.leader(partition) + 1) % NODES;
+
+            cluster.moveTransactionCoordinator("job", next);
+
+            assertThat(cluster.leader(partition)).isEqualTo(next);
+        }
+    }
+
     /** Leader and transaction coordinator are on different nodes, so the marker needs the link between them. */
     @Test
     void markersWaitUntilTheLinkBetweenTheNodesIsJoined() throws Exception {

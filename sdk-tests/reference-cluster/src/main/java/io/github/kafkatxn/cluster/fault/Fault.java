@@ -32,7 +32,8 @@ public interface Fault extends Selection<Fault> {
     Fault times(int count);
 
     /**
-     * Applies the fault to one selected request only.
+     * Applies the fault to one selected request only. Requests to which an older rule applies do not count. So to fail
+     * the second and the fourth request, plan {@code onCall(4)} first, and then {@code onCall(2)}.
      *
      * @param number the number of the request; the first one has number 1
      * @return this

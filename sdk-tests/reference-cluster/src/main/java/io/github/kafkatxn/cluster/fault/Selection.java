@@ -7,7 +7,10 @@ import org.apache.kafka.common.protocol.ApiMessage;
 /**
  * Selects requests. A request must match all selectors. A selector throws an {@link IllegalArgumentException} if
  * requests of the API key have no such field, for example {@link #group} for Produce. The message lists the selectors
- * that fit. A second call of {@link #topic}, {@link #topicId} or {@link #partition} throws an
+ * that fit.
+ *
+ * <p>A selector changes this object, so begin again for another selection. A second call of {@link #version},
+ * {@link #node}, {@link #clientId}, {@link #topic}, {@link #topicId} or {@link #partition} throws an
  * {@link IllegalStateException}.
  *
  * @param <S> the type that the selectors return, so that calls can be chained

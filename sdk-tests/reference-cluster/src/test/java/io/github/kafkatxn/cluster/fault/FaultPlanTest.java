@@ -58,6 +58,9 @@ class FaultPlanTest {
         assertThatIllegalStateException().isThrownBy(() -> fault.partition(1)).withMessageContaining("partition(0)");
         assertThatIllegalStateException().isThrownBy(() -> fault.times(2)).withMessageContaining("on call 3");
         assertThatIllegalStateException().isThrownBy(transaction::once).withMessageContaining("every time");
+        assertThatIllegalStateException()
+                .isThrownBy(() -> cluster.requests().on(ApiKey.PRODUCE).node(0).node(0))
+                .withMessageContaining("node(0)");
         fault.observe().remove();
         transaction.holdBeforeMarkers().remove();
     }

@@ -47,25 +47,15 @@ final class RequestFilter {
     }
 
     RequestFilter topic(String name) {
-        requireFirst("topic", topic);
         return new RequestFilter(format, conditions, name, topicId, partition);
     }
 
     RequestFilter topicId(Uuid id) {
-        requireFirst("topicId", topicId);
         return new RequestFilter(format, conditions, topic, id, partition);
     }
 
     RequestFilter partition(int number) {
-        requireFirst("partition", partition == FieldReader.WHOLE_TOPIC ? null : partition);
         return new RequestFilter(format, conditions, topic, topicId, number);
-    }
-
-    private static void requireFirst(String selector, @Nullable Object selected) {
-        if (selected != null) {
-            throw new IllegalStateException(selector + "(" + selected + ") is already selected: call " + selector
-                    + " only once, and use another fault or query for the second value");
-        }
     }
 
     Optional<MessageFormat> format() {

@@ -3,7 +3,9 @@ package io.github.kafkatxn.cluster.internal.fault;
 import io.github.kafkatxn.cluster.fault.Selection;
 import io.github.kafkatxn.cluster.internal.wire.MessageFormat;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
@@ -18,6 +20,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
  */
 abstract class SelectionBuilder<S extends Selection<S>> implements Selection<S> {
     private final int nodes;
+    private final Map<String, Object> chosen = new HashMap<>();
     private RequestFilter requestFilter;
 
     SelectionBuilder(Optional<MessageFormat> format, int nodes) {
@@ -34,6 +37,7 @@ abstract class SelectionBuilder<S extends Selection<S>> implements Selection<S> 
     @Override
     public final S version(int version) {
         requestFilter.format().ifPresent(format -> requireVersion(format, version));
+        choose("version", version);
         return and("version " + version, received -> received.request().version() == version);
     }
 
@@ -42,11 +46,13 @@ abstract class SelectionBuilder<S extends Selection<S>> implements Selection<S> 
         if (node < 0 || node >= nodes) {
             throw new IllegalArgumentException("node " + node + ": it must be from 0 to " + (nodes - 1));
         }
+        choose("node", node);
         return and("node " + node, received -> received.node() == node);
     }
 
     @Override
     public final S clientId(String clientId) {
+        choose("clientId", clientId);
         return and(
                 "client id " + clientId,
                 received -> received.request().clientId().equals(clientId));
@@ -77,6 +83,7 @@ abstract class SelectionBuilder<S extends Selection<S>> implements Selection<S> 
     @Override
     public final S topic(String topic) {
         require("topic", FieldReader::hasTopic);
+        choose("topic", topic);
         requestFilter = requestFilter.topic(topic);
         return self();
     }
@@ -84,6 +91,7 @@ abstract class SelectionBuilder<S extends Selection<S>> implements Selection<S> 
     @Override
     public final S topicId(Uuid topicId) {
         require("topic", FieldReader::hasTopic);
+        choose("topicId", topicId);
         requestFilter = requestFilter.topicId(topicId);
         return self();
     }
@@ -94,6 +102,7 @@ abstract class SelectionBuilder<S extends Selection<S>> implements Selection<S> 
         if (partition < 0) {
             throw new IllegalArgumentException("partition " + partition + ": partitions count from 0");
         }
+        choose("partition", partition);
         requestFilter = requestFilter.partition(partition);
         return self();
     }
@@ -123,6 +132,15 @@ abstract class SelectionBuilder<S extends Selection<S>> implements Selection<S> 
     final S and(String description, Predicate<ReceivedRequest> matches) {
         requestFilter = requestFilter.and(description, matches);
         return self();
+    }
+
+    /** A second value would replace the first one, or make a selection that no request matches. */
+    private void choose(String selector, Object value) {
+        Object first = chosen.putIfAbsent(selector, value);
+        if (first != null) {
+            throw new IllegalStateException(selector + "(" + first + ") is already selected: call " + selector
+                    + " only once, and use another fault or query for the second value");
+        }
     }
 
     static void requireType(String api, ApiMessage message, Class<?> type) {

@@ -20,8 +20,8 @@ record Trigger(int first, int last) {
 
     /** {@return the exception for a second choice, which would silently replace this one} */
     IllegalStateException alreadyChosen() {
-        return new IllegalStateException("the fault already applies " + this
-                + ": call only one of once, times, onCall and everyTime. For further calls, plan another fault");
+        return new IllegalStateException(
+                "the fault already applies " + this + ": call only one of once, times, onCall and everyTime");
     }
 
     boolean includes(int call) {
