@@ -249,7 +249,9 @@ final class ShareInput implements Input {
     @Override
     public void serve(Duration timeout) throws InterruptedException {
         long locked = System.nanoTime() - lockedSince;
-        if (!acquired.isEmpty() && locked > (canRenew ? renewalNanos() : lockNanos * RELEASE_AFTER)) {
+        // On brokers before Apache Kafka 4.2, the first renewal loses records. So it waits as long as possible there.
+        boolean renewsEarly = canRenew && (limited || renewalTested);
+        if (!acquired.isEmpty() && locked > (renewsEarly ? renewalNanos() : lockNanos * RELEASE_AFTER)) {
             renewLocks();
         }
         Runnable first = requests.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);

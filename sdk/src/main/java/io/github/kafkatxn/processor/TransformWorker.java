@@ -342,7 +342,7 @@ final class TransformWorker {
                     "The transform for " + inputOf(record) + " took longer than transformTimeout=" + limit
                             + " and ignores the interrupt. The stack trace of the cause shows where it waits. If it"
                             + " waits for another system, give the client of that system a timeout below transformTimeout"
-                            + (isBatch(record) ? BATCH_ADVICE : ""),
+                            + (isBatch(record) && !lane.settings.shareGroup ? BATCH_ADVICE : ""),
                     stackTrace()));
         }
     }
