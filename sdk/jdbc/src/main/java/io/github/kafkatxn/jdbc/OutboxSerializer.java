@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import io.github.kafkatxn.internal.client.ContextClassLoader;
 import io.github.kafkatxn.internal.client.RecordCodec;
 import io.github.kafkatxn.internal.client.RecordData;
 import io.github.kafkatxn.internal.client.RecordSizeLimit;
@@ -12,6 +13,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.header.Headers;
+import org.jspecify.annotations.Nullable;
 
 /** Serializes the records of an outbox. Thread-safe: one thread at a time uses the serdes of a topic. */
 final class OutboxSerializer implements AutoCloseable {
@@ -20,6 +22,7 @@ final class OutboxSerializer implements AutoCloseable {
 
     private final Map<String, Object> properties;
     private final RecordSizeLimit limit;
+    private final @Nullable ClassLoader classLoader = Thread.currentThread().getContextClassLoader();
 
     /**
      * The serdes of a topic and their lock. Before Java 24, {@code synchronized} would pin a virtual thread while a
@@ -48,7 +51,8 @@ final class OutboxSerializer implements AutoCloseable {
                 name, absent -> new LockedSerdes(new TopicSerdes(properties, Map.of()), new ReentrantLock()));
         sameName.lock().lock();
         try {
-            TopicSerdes.OfTopic<K, V> serdes = sameName.serdes().of(topic);
+            TopicSerdes.OfTopic<K, V> serdes =
+                    ContextClassLoader.with(classLoader, () -> sameName.serdes().of(topic));
             key = RecordData.serialize(serdes.keySerializer(), name, headers, record.key());
             value = RecordData.serialize(serdes.valueSerializer(), name, headers, record.value());
         } finally {

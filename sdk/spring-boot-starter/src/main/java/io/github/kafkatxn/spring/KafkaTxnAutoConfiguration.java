@@ -1,5 +1,6 @@
 package io.github.kafkatxn.spring;
 
+import io.github.kafkatxn.internal.client.ContextClassLoader;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionPool;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -8,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
@@ -102,6 +104,17 @@ public final class KafkaTxnAutoConfiguration {
     @Lazy
     @ConditionalOnMissingBean(TransactionPool.class)
     TransactionPool<?, ?> transactionPool(
+            KafkaTxnProperties properties,
+            ClientProperties clients,
+            Instrumentation instrumentation,
+            Environment environment,
+            ConfigurableListableBeanFactory beans) {
+        // Any thread can be the first one that asks for this bean.
+        return ContextClassLoader.with(
+                beans.getBeanClassLoader(), () -> startPool(properties, clients, instrumentation, environment));
+    }
+
+    private static TransactionPool<?, ?> startPool(
             KafkaTxnProperties properties,
             ClientProperties clients,
             Instrumentation instrumentation,

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.spring;
 
+import io.github.kafkatxn.internal.client.ContextClassLoader;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.result.PreflightProblem;
@@ -69,7 +70,10 @@ public final class ManagedProcessor {
     public List<PreflightProblem> preflight() {
         Processor current = processor;
         // A processor that was never started has nothing to close.
-        return preflight(current != null ? current : factory.build(name, definition, properties, new StatusTracker()));
+        return ContextClassLoader.with(
+                classLoader,
+                () -> preflight(
+                        current != null ? current : factory.build(name, definition, properties, new StatusTracker())));
     }
 
     private List<PreflightProblem> preflight(Processor checked) {

@@ -8,21 +8,27 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.internal.client.ContextClassLoader;
 import io.github.kafkatxn.jdbc.Database;
 import io.github.kafkatxn.jdbc.Outbox;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.TransactionPool;
+import io.github.kafkatxn.result.BatchResult;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Map;
 import javax.sql.DataSource;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RoundRobinPartitioner;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -75,6 +81,35 @@ class OutboxTest {
                     assertThatThrownBy(() -> send(context, shop.orders, "order"))
                             .hasMessageContaining("Declare a @Primary Database bean");
                 });
+    }
+
+    /** In a Spring Boot jar, the threads of the common pool have such a class loader. */
+    @ParameterizedTest
+    @ValueSource(strings = {"outbox", "pool", "preflight"})
+    void theFirstCallMayComeFromAThreadThatFindsNoClassOfTheApplication(String call) {
+        Topic<String, String> topic = Topic.of(shop.orders.name(), Serdes::String, () -> {
+            assertThat(Thread.currentThread().getContextClassLoader())
+                    .isNotSameAs(ClassLoader.getPlatformClassLoader());
+            return Serdes.String();
+        });
+        application.run(context -> ContextClassLoader.with(ClassLoader.getPlatformClassLoader(), () -> {
+            switch (call) {
+                case "outbox" -> send(context, topic, "order");
+                case "pool" -> {
+                    @SuppressWarnings("unchecked")
+                    TransactionPool<String, String> pool = context.getBean(TransactionPool.class);
+                    assertThat(pool.run(
+                                    Duration.ofSeconds(30),
+                                    batch -> batch.send(new ProducerRecord<>(topic.name(), "order"))))
+                            .isInstanceOf(BatchResult.Committed.class);
+                }
+                default ->
+                    assertThat(context.getBean(Processors.class).get("payments").preflight())
+                            .asString()
+                            .doesNotContain("Cannot check");
+            }
+            return call;
+        }));
     }
 
     @Test
