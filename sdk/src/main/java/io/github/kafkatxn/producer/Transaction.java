@@ -444,7 +444,8 @@ public final class Transaction<K, V> {
     private String deliveryAdvice() {
         String split = core.splitBatches.getAsDouble() > earlierSplits
                 ? "A broker has rejected a record batch of this transaction as too large. If the brokers are available,"
-                        + " a record is probably larger than max.message.bytes of its topic, or less than 200 bytes below it. "
+                        + " a record is probably larger than max.message.bytes of its topic,"
+                        + " or less than 200 bytes below it. "
                 : "";
         return split + TimeoutAdvice.ofDelivery(core.settings);
     }

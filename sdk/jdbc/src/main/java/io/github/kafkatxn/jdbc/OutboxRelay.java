@@ -301,8 +301,8 @@ final class OutboxRelay {
         }
         String change = "Make the topic accept the record.";
         if (missing) {
-            change =
-                    "Check that the brokers respond within max.block.ms; if they are slower, increase it. If the topic or the partition does not exist, create it.";
+            change = "Check that the brokers respond within max.block.ms; if they are slower, increase it."
+                    + " If the topic or the partition does not exist, create it.";
         } else if (message.contains(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
                 || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
             change = "Increase that property of the outbox in all instances.";

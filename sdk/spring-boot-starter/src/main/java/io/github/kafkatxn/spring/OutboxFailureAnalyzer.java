@@ -17,7 +17,8 @@ final class OutboxFailureAnalyzer extends AbstractFailureAnalyzer<NoSuchBeanDefi
         return new FailureAnalysis(
                 "A bean needs an OutboxTemplate, but the starter has not created one.",
                 "Set kafka-txn.outbox.name to a name that all instances of this application share, such as shop-outbox."
-                        + " Check that you have the dependencies kafka-txn-jdbc and spring-boot-starter-jdbc (or spring-boot-starter-data-jpa)."
+                        + " Check that you have the dependencies kafka-txn-jdbc and spring-boot-starter-jdbc"
+                        + " (or spring-boot-starter-data-jpa)."
                         + " In a test slice such as @DataJpaTest, replace the OutboxTemplate with @MockitoBean.",
                 cause);
     }

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
@@ -301,7 +302,10 @@ class OutboxTest {
             assertThat(context.getBeanProvider(OutboxTemplate.class).getIfAvailable())
                     .isNull();
             Throwable failure = catchThrowable(() -> context.getBean(OutboxTemplate.class));
-            assertThat(new OutboxFailureAnalyzer().analyze(failure).getAction()).contains("Set kafka-txn.outbox.name");
+            assertThat(new OutboxFailureAnalyzer().analyze(failure))
+                    .extracting(FailureAnalysis::getAction)
+                    .asString()
+                    .contains("Set kafka-txn.outbox.name");
         });
     }
 
