@@ -142,7 +142,8 @@ public interface ProcessorListener {
 
     /**
      * A transaction was not committed, or the lane cannot find out its outcome. If it was not committed, the lane sends
-     * its outputs again, except those of records that it has lost.
+     * its outputs again. It omits the outputs of records whose partition or lock it no longer owns; the group delivers
+     * those records again.
      *
      * <p>In a consumer group, the outcome is unknown only during a stop, or after the lane has lost the partitions. The
      * lane then sends nothing again, and the next owner continues at the committed offsets. In a share group with

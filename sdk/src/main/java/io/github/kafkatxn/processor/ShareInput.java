@@ -249,7 +249,7 @@ final class ShareInput implements Input {
     @Override
     public void serve(Duration timeout) throws InterruptedException {
         long locked = System.nanoTime() - lockedSince;
-        // On brokers before Apache Kafka 4.2, the first renewal loses records. So it waits as long as possible there.
+        // Before Apache Kafka 4.2, the first renewal fails and causes redeliveries. So the lane delays it there.
         boolean renewsEarly = canRenew && (limited || renewalTested);
         if (!acquired.isEmpty() && locked > (renewsEarly ? renewalNanos() : lockNanos * RELEASE_AFTER)) {
             renewLocks();

@@ -152,8 +152,8 @@ public interface Fault extends Selection<Fault> {
 
     /**
      * The node handles the request normally, and the rule only counts it, so that a test can wait for it. To count more
-     * than the first request, call {@link #everyTime()} before. Other rules still apply to the same request, and
-     * {@link FaultPlan#verifyUsed()} ignores this rule.
+     * than the first request, call {@link #everyTime()} before this method. Other rules still apply to the same
+     * request, and {@link FaultPlan#verifyUsed()} ignores this rule.
      *
      * @return the rule
      */

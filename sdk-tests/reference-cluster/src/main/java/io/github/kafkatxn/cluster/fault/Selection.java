@@ -9,8 +9,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
  * requests of the API key have no such field, for example {@link #group} for Produce. The message lists the selectors
  * that fit.
  *
- * <p>A selector changes this object, so begin again for another selection. A second call of {@link #version},
- * {@link #node}, {@link #clientId}, {@link #topic}, {@link #topicId} or {@link #partition} throws an
+ * <p>A selector changes this object, so create a new fault or query for another selection. A second call of
+ * {@link #version}, {@link #node}, {@link #clientId}, {@link #topic}, {@link #topicId} or {@link #partition} throws an
  * {@link IllegalStateException}.
  *
  * @param <S> the type that the selectors return, so that calls can be chained
