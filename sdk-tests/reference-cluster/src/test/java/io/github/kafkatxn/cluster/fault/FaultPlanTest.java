@@ -61,6 +61,9 @@ class FaultPlanTest {
         assertThatIllegalStateException()
                 .isThrownBy(() -> cluster.requests().on(ApiKey.PRODUCE).node(0).node(0))
                 .withMessageContaining("node(0)");
+        assertThatIllegalStateException()
+                .isThrownBy(transaction.committing()::aborting)
+                .withMessageContaining("only one of");
         fault.observe().remove();
         transaction.holdBeforeMarkers().remove();
     }

@@ -54,14 +54,12 @@ final class TransactionFaultBuilder implements TransactionFault {
 
     @Override
     public TransactionFault committing() {
-        ending = Ending.COMMIT;
-        return this;
+        return only(Ending.COMMIT);
     }
 
     @Override
     public TransactionFault aborting() {
-        ending = Ending.ABORT;
-        return this;
+        return only(Ending.ABORT);
     }
 
     @Override
@@ -98,6 +96,15 @@ final class TransactionFaultBuilder implements TransactionFault {
                         && SelectionBuilder.matches(next.transactionalId(), transactionalId)
                         && selected.includes(next.commit()),
                 effect);
+    }
+
+    private TransactionFault only(Ending next) {
+        if (ending != Ending.BOTH) {
+            throw new IllegalStateException(
+                    "call only one of committing and aborting; without them, the fault applies to both");
+        }
+        ending = next;
+        return this;
     }
 
     private TransactionFault trigger(Trigger next) {
