@@ -270,7 +270,8 @@ public final class ProducerSettings {
         /**
          * Sets one property of Kafka's producer.
          *
-         * @param name as in {@link ProducerConfig}. {@code key.serializer} and {@code value.serializer} have no effect
+         * @param name as in {@link ProducerConfig}. {@code key.serializer} and {@code value.serializer} do not choose
+         *     the serializers; if you set them, they must still name an existing class
          * @param value its value
          * @return this
          */

@@ -175,7 +175,8 @@ public final class Outbox implements AutoCloseable {
          * properties, such as those for TLS and SASL.
          *
          * @param name as in {@link ProducerConfig}, except {@code transactional.id} and {@code partitioner.class}.
-         *     {@code key.serializer} and {@code value.serializer} have no effect
+         *     {@code key.serializer} and {@code value.serializer} do not choose the serializers; if you set them, they
+         *     must still name an existing class
          * @param value its value
          * @return this
          */
