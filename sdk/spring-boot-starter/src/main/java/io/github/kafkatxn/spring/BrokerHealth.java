@@ -25,10 +25,12 @@ final class BrokerHealth implements HealthIndicator, AutoCloseable {
     private static final int TIMEOUT_MILLIS = 3_000;
 
     private final Map<String, Object> properties;
+    private final @Nullable ClassLoader classLoader;
     private @Nullable CompletableFuture<Admin> admin;
     private volatile String lastFailure = "";
 
-    BrokerHealth(ClientProperties clients) {
+    BrokerHealth(ClientProperties clients, @Nullable ClassLoader classLoader) {
+        this.classLoader = classLoader;
         properties = Bootstrap.connectionProperties(clients.producer("health"));
         properties.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, TIMEOUT_MILLIS);
         // If one broker does not answer, the client has time to ask another one.
@@ -65,15 +67,16 @@ final class BrokerHealth implements HealthIndicator, AutoCloseable {
      */
     private synchronized CompletableFuture<Admin> admin() {
         if (admin == null || admin.isCompletedExceptionally()) {
-            admin = CompletableFuture.supplyAsync(() -> Admin.create(properties), BrokerHealth::startDaemon)
+            admin = CompletableFuture.supplyAsync(() -> Admin.create(properties), this::startDaemon)
                     .whenComplete((created, e) -> lastFailure = e == null ? "" : " Last failure: " + describe(e));
         }
         return admin;
     }
 
-    private static void startDaemon(Runnable task) {
+    private void startDaemon(Runnable task) {
         Thread thread = new Thread(task, "kafka-txn-health");
         thread.setDaemon(true);
+        thread.setContextClassLoader(classLoader);
         thread.start();
     }
 

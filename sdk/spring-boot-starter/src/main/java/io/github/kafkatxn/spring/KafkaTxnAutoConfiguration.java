@@ -158,8 +158,8 @@ public final class KafkaTxnAutoConfiguration {
 
         @Bean
         @ConditionalOnEnabledHealthIndicator("kafkatxnbrokers")
-        BrokerHealth kafkaTxnBrokersHealthIndicator(ClientProperties clients) {
-            return new BrokerHealth(clients);
+        BrokerHealth kafkaTxnBrokersHealthIndicator(ClientProperties clients, ConfigurableListableBeanFactory beans) {
+            return new BrokerHealth(clients, beans.getBeanClassLoader());
         }
     }
 

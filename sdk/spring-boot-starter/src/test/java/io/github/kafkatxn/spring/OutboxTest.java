@@ -86,7 +86,7 @@ class OutboxTest {
 
     /** In a Spring Boot jar, the threads of the common pool have such a class loader. */
     @ParameterizedTest
-    @ValueSource(strings = {"outbox", "pool", "preflight"})
+    @ValueSource(strings = {"outbox", "pool", "health", "preflight"})
     void theFirstCallMayComeFromAThreadThatFindsNoClassOfTheApplication(String call) {
         Topic<String, String> topic = Topic.of(shop.orders.name(), Serdes::String, () -> {
             assertThat(Thread.currentThread().getContextClassLoader())
@@ -104,6 +104,9 @@ class OutboxTest {
                                     batch -> batch.send(new ProducerRecord<>(topic.name(), "order"))))
                             .isInstanceOf(BatchResult.Committed.class);
                 }
+                case "health" ->
+                    assertThat(context.getBean(BrokerHealth.class).health().toString())
+                            .doesNotContain("ClassNotFoundException");
                 default ->
                     assertThat(context.getBean(Processors.class).get("payments").preflight())
                             .asString()
