@@ -49,10 +49,7 @@ class FailureCauseTest extends ProcessorContract {
                 broken("no registry URL", () -> {
                     throw new IllegalStateException("no registry URL");
                 }),
-                broken("no schema file", () -> {
-                    UndeclaredExceptionsTest.sneak(new IOException("no schema file"));
-                    return new StringSerializer();
-                }),
+                broken("no schema file", () -> throwUndeclared(new IOException("no schema file"))),
                 broken("has returned null", () -> null),
                 broken("wrong password", () -> throwing(new AuthenticationException("wrong password"))),
                 broken(
@@ -223,6 +220,11 @@ class FailureCauseTest extends ProcessorContract {
                 throw replace.apply(e);
             }
         }));
+    }
+
+    @SuppressWarnings("unchecked")
+    private static <E extends Exception> Serializer<String> throwUndeclared(Exception exception) throws E {
+        throw (E) exception;
     }
 
     private static Arguments broken(String problem, Supplier<Serializer<String>> serializer) {

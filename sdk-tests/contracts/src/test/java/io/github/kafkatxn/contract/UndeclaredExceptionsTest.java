@@ -203,7 +203,7 @@ class UndeclaredExceptionsTest extends ProcessorContract {
     }
 
     @SuppressWarnings("unchecked")
-    static <E extends Throwable> void sneak(Throwable exception) throws E {
+    private static <E extends Throwable> void sneak(Throwable exception) throws E {
         throw (E) exception;
     }
 
