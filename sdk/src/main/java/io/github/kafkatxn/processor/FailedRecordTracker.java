@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.AuthenticationException;
@@ -156,14 +157,11 @@ final class FailedRecordTracker {
 
     /** {@return whether an exception shows an outage, missing permissions or a mistake in the application} */
     boolean isNotCausedByRecord(Throwable thrown) {
-        return Causes.find(
-                                thrown,
-                                cause -> isOutage(cause)
-                                        || cause instanceof SerdeException
-                                        || isAccessDenied(cause)
-                                        || isLinkageOrMemoryError(cause))
-                        != null
-                || ApplicationMistakes.describe(thrown) != null;
+        Predicate<Throwable> affectsAllRecords = cause -> isOutage(cause)
+                || cause instanceof SerdeException
+                || isAccessDenied(cause)
+                || isLinkageOrMemoryError(cause);
+        return Causes.of(thrown).anyMatch(affectsAllRecords) || ApplicationMistakes.describe(thrown) != null;
     }
 
     /** Warns if the record delays its partition for a noticeable time. */
