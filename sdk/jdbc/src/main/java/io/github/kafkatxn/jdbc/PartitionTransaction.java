@@ -11,9 +11,13 @@ import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.config.ConfigException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A database transaction that holds the lock on the position of a partition. Only one thread uses it. */
 final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
+    private static final Logger LOG = LoggerFactory.getLogger(JdbcTransform.class);
+
     private final Database database;
     private final JdbcTransaction transaction;
     private final PartitionRows rows;
@@ -125,6 +129,15 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         if (commitRunsCode) {
             requireCommitted(newPosition);
         }
+        transaction
+                .failureAfterCommit()
+                .ifPresent(failure -> LOG.warn(
+                        "A callback has failed after the database commit of {}-{} at offset {}. The record is applied; the"
+                                + " callback is not repeated",
+                        rows.topic(),
+                        rows.partition(),
+                        newPosition - 1,
+                        failure));
     }
 
     /**

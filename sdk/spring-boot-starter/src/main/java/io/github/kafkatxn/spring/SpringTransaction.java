@@ -7,10 +7,10 @@ import java.sql.SQLTransactionRollbackException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.apache.kafka.common.config.ConfigException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DataSourceUtils;
@@ -25,14 +25,13 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /** A transaction of Spring's transaction manager, which {@code @Transactional} methods and repositories join. */
 final class SpringTransaction implements JdbcTransaction {
-    private static final Logger LOG = LoggerFactory.getLogger(SpringTransaction.class);
-
     private final PlatformTransactionManager manager;
     private final TransactionStatus status;
     private final Object resourceKey;
     private final ConnectionHolder holder;
     private final Connection connection;
     private boolean committed;
+    private @Nullable Exception failureAfterCommit;
 
     /** The connection was closed before the transaction ended. */
     private boolean lost;
@@ -100,9 +99,9 @@ final class SpringTransaction implements JdbcTransaction {
      */
     private void requireOwnTransactionIfSuspended() {
         if (suspended && shared) {
-            String message = "This record shares its transaction with earlier records, so it cannot call a method with"
-                    + " REQUIRES_NEW, NOT_SUPPORTED or another transaction manager. The processor repeats it in a"
-                    + " transaction of its own. To avoid this exception, use withTransactionPerRecord()";
+            String message = "Several records share this database transaction, so their code cannot call a method with"
+                    + " REQUIRES_NEW, NOT_SUPPORTED or another transaction manager. The processor repeats the record that"
+                    + " has made the call in a transaction of its own. To avoid this exception, use withTransactionPerRecord()";
             throw new IllegalStateException(message, new SQLTransactionRollbackException(message, "40000"));
         }
     }
@@ -253,10 +252,13 @@ final class SpringTransaction implements JdbcTransaction {
             if (!committed) {
                 throw e;
             }
-            LOG.warn(
-                    "A callback has failed after the database commit. The record is applied; the callback is not repeated",
-                    e);
+            failureAfterCommit = e;
         }
+    }
+
+    @Override
+    public Optional<Exception> failureAfterCommit() {
+        return Optional.ofNullable(failureAfterCommit);
     }
 
     @Override

@@ -171,7 +171,10 @@ class JpaTest {
                     (connection, order, outputs) ->
                             TransactionSynchronizationManager.registerSynchronization(callback));
 
-            assertThat(log).contains("A callback has failed after the database commit", "no mail server");
+            assertThat(log)
+                    .contains(
+                            "A callback has failed after the database commit of orders-0 at offset 0",
+                            "no mail server");
         });
     }
 

@@ -2,6 +2,7 @@ package io.github.kafkatxn.jdbc.internal;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Optional;
 
 /**
  * An open database transaction. The Spring Boot starter implements it with Spring's transaction manager. The thread
@@ -46,6 +47,11 @@ public interface JdbcTransaction extends AutoCloseable {
      * @throws SQLException if the commit has failed or is in doubt
      */
     void commit() throws SQLException;
+
+    /** {@return the exception of a callback that has failed after a successful {@link #commit}} */
+    default Optional<Exception> failureAfterCommit() {
+        return Optional.empty();
+    }
 
     /**
      * Rolls the transaction back unless it is committed, and releases the connection.
