@@ -195,8 +195,8 @@ final class TransformWorker {
                 unreadable = false;
                 Objects.requireNonNull(route.batchTransform()).transform(input, outputs);
             }
-        } catch (Exception e) {
-            thrown = e;
+        } catch (Throwable e) {
+            thrown = asException(e);
         }
         State end = end();
         // A library may have left the flag set, which must not affect the next record.
@@ -207,7 +207,7 @@ final class TransformWorker {
         }
         if (thrown == null || (missing != null && takesPrecedence(missing, thrown))) {
             // The transform may have thrown another exception after send had failed.
-            thrown = (Exception) missing;
+            thrown = missing == null ? null : asException(missing);
         }
         if (end == State.TOO_SLOW) {
             // A deserializer may have waited for another system, such as a schema registry.
@@ -223,6 +223,14 @@ final class TransformWorker {
             thrown = awaitBroker(() -> lane.topicLimits.violation(last, outputs.records()));
         }
         return new Attempt(outputs, thrown, unreadable, end != State.NOT_NEEDED);
+    }
+
+    /** Rethrows an {@link Error}. Wraps a plain {@link Throwable}, which code in Kotlin or Scala can throw. */
+    private static Exception asException(Throwable thrown) {
+        if (thrown instanceof Error error) {
+            throw error;
+        }
+        return thrown instanceof Exception exception ? exception : new Exception(thrown);
     }
 
     /**

@@ -77,6 +77,33 @@ class UndeclaredExceptionsTest extends ProcessorContract {
                 .isEqualTo((int) committed);
     }
 
+    /** In Kotlin, {@code throw Throwable("...")} is an ordinary way to fail. */
+    @Test
+    void aPlainThrowableFailsOnlyItsRecord() {
+        Topics topics = topics(1);
+        feed(topics, 0, 5);
+        Topic<String, String> out = Topic.of(
+                topics.out(),
+                Serdes::String,
+                () -> Serdes.serdeFrom(
+                        new ThrowingSerializer("0:0002", new Throwable("of the serializer")),
+                        new StringDeserializer()));
+
+        Processor processor = start(withDefaults(topics).on(topics.input(), (record, outputs) -> {
+            if (record.offset() == 0) {
+                UndeclaredExceptionsTest.<RuntimeException>sneak(new Throwable("of the transform"));
+            }
+            var unused = catchThrowable(() -> outputs.send(out, record.key(), record.value()));
+        }));
+
+        eventually("the commit of all records").until(() -> {
+            assertThat(processor.stopReason()).isEmpty();
+            return probe().lag(topics.group(), topics.in()) == 0;
+        });
+        assertThat(probe().committedValues(topics.deadLetters())).containsExactly("0:0000", "0:0002");
+        assertThat(probe().committedValues(topics.out())).hasSize(3);
+    }
+
     @ParameterizedTest
     @MethodSource("exceptions")
     void aPoolDoesNotCommitAPartOfABatch(Throwable exception) {
