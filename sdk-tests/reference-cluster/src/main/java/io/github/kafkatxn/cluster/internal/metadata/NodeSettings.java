@@ -98,11 +98,7 @@ public final class NodeSettings {
         } else if (name.equals("log.cleanup.policy")) {
             requireOneOf(name, value, "compact", "delete", "compact,delete", "delete,compact");
         } else if (!defaultValue.isEmpty() && Character.isDigit(defaultValue.charAt(0))) {
-            int min = name.endsWith("partitions")
-                            || name.endsWith("max.size")
-                            || name.matches(".*(cleanup|check)\\.interval\\.ms")
-                    ? 1
-                    : 0;
+            int min = name.matches(".*(partitions|max\\.size|factor|replicas|(cleanup|check)\\.interval\\.ms)") ? 1 : 0;
             long max = name.startsWith("log.message.timestamp.") ? Long.MAX_VALUE : Integer.MAX_VALUE;
             if (name.endsWith("partitions")) {
                 max = 9_999;
