@@ -124,24 +124,9 @@ public final class ProcessorBuilder<P extends Processor> {
      * record. A {@link ShareProcessor} requires it. The dead letter and the offset of the record are committed in the
      * same transaction. With {@link #atLeastOnce()}, a dead letter can exist twice.
      *
-     * <p>A dead letter has the key, value and headers that were read, followed by these headers. Their values are UTF-8
-     * text of at most 2,000 characters. They are shortened further, or omitted, if the record would otherwise be too
-     * large for the producer.
-     *
-     * <table>
-     * <caption>Headers of a dead letter</caption>
-     * <tr><th>header</th><th>value</th></tr>
-     * <tr><td>{@code kafkatxn.dead-letter.topic}</td><td>the input topic</td></tr>
-     * <tr><td>{@code kafkatxn.dead-letter.partition}</td><td>the partition of the record</td></tr>
-     * <tr><td>{@code kafkatxn.dead-letter.offset}</td><td>its offset</td></tr>
-     * <tr><td>{@code kafkatxn.dead-letter.timestamp}</td><td>its timestamp, milliseconds since 1970 (UTC)</td></tr>
-     * <tr><td>{@code kafkatxn.dead-letter.group}</td><td>the group that could not process it</td></tr>
-     * <tr><td>{@code kafkatxn.dead-letter.attempts}</td><td>how many attempts have failed</td></tr>
-     * <tr><td>{@code kafkatxn.dead-letter.exception}</td><td>class of the last exception</td></tr>
-     * <tr><td>{@code kafkatxn.dead-letter.message}</td><td>message of the last exception, and its root cause</td></tr>
-     * </table>
-     *
-     * <p>If the same record becomes a dead letter again, it has each of these headers twice; the last one is current.
+     * <p>A dead letter has the key, value and headers that were read, followed by headers whose names begin with
+     * {@code kafkatxn.dead-letter.}. These headers name the position of the record and its failure. The guide
+     * {@code failures.md} lists them.
      *
      * @param topic an existing topic
      * @return this
