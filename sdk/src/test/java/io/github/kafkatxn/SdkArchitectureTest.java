@@ -23,7 +23,7 @@ class SdkArchitectureTest {
             .consideringOnlyDependenciesInAnyPackage("io.github.kafkatxn..")
             .withOptionalLayers(true)
             .layer("result")
-            .definedBy(ROOT + "result..")
+            .definedBy(ROOT + "result..", ROOT + "internal.error..")
             .layer("client")
             .definedBy(ROOT + "internal.client..")
             .layer("wire")

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.RecordParts;
+import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
 import io.github.kafkatxn.processor.ProcessorListener.Settlement;
 import io.github.kafkatxn.processor.StopReason.Kind;
@@ -442,7 +443,8 @@ final class CommitLoop {
             advice = " A processor uses many ids, so allow Write on the transactional id " + lane.settings.groupId
                     + " with the pattern type PREFIXED.";
         }
-        return initFailure.withDetail("The transactional id is " + settings.transactionalId() + "." + advice);
+        return ErrorBuilder.withDetail(
+                initFailure, "The transactional id is " + settings.transactionalId() + "." + advice);
     }
 
     /**

@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.client.ClientCreationException;
+import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
@@ -148,7 +149,8 @@ final class FailureBackoff {
         // In a consumer group, the offsets have shown an abort, unless the lane stops or has lost the partitions.
         boolean lost = batch.hasLostAllPartitions();
         boolean unknown = reason.inDoubt() && (lane.settings.shareGroup || lost || lane.isStopping());
-        TxnError error = unknown ? reason : withoutDoubt(reason);
+        TxnError error =
+                unknown ? reason : ErrorBuilder.from(reason).inDoubt(false).build();
         Duration pause = backoffAfter(error);
         if (isPermanent(error)) {
             // No further attempt can succeed, so the stop must not wait for one.
@@ -174,18 +176,6 @@ final class FailureBackoff {
         }
         lane.notifyListeners(listener -> listener.onTransactionRetry(lane.number, error, batch.records.size()));
         return pause;
-    }
-
-    private static TxnError withoutDoubt(TxnError error) {
-        return new TxnError(
-                error.operation(),
-                error.category(),
-                error.action(),
-                error.cause(),
-                error.partitions(),
-                false,
-                error.recordLevel(),
-                error.message().replace(" The transaction may be committed.", ""));
     }
 
     /** {@return how long to wait before the next attempt; longer after each failure in a row} */

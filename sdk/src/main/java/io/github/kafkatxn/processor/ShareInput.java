@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.AcknowledgementErrors;
+import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.ErrorClassifier;
@@ -423,7 +424,10 @@ final class ShareInput implements Input {
         Map<TopicPartition, Throwable> refused = new HashMap<>();
         consumer.commitSync(CALL_TIMEOUT)
                 .forEach((partition, error) -> error.ifPresent(why -> refused.put(partition.topicPartition(), why)));
-        return refused.values().stream().findFirst().map(first -> error(first).withPartitions(refused));
+        return refused.values().stream()
+                .findFirst()
+                .map(first ->
+                        ErrorBuilder.from(error(first)).partitions(refused).build());
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
+import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
@@ -65,13 +66,14 @@ public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
     static StopReason of(TxnError error) {
         boolean configuration = error.category() == ErrorCategory.INVALID_CONFIGURATION
                 || (error.operation() == Operation.INIT && error.cause() instanceof KafkaException);
-        // A ConfigException has its own advice. The processor ends its transactions itself.
+        // The processor ends its transactions itself.
+        String change = error.nextStep()
+                .replace("abort an open transaction or close the producer, and ", "")
+                .replaceFirst("close this producer, (change .*?), then create one[^)]*\\)", "$1 before trying again");
+        // A ConfigException has its own advice.
         String message = error.cause() instanceof ConfigException
                 ? error.description()
-                : error.message()
-                        .replace("abort an open transaction or close the producer, and ", "")
-                        .replaceFirst(
-                                "close this producer, (change .*?), then create one[^)]*\\)", "$1 before trying again");
+                : ErrorBuilder.from(error).nextStep(change).build().message();
         return of(configuration ? Kind.CONFIGURATION : Kind.UNEXPECTED, message, error.cause());
     }
 

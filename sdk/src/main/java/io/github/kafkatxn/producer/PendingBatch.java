@@ -165,10 +165,10 @@ final class PendingBatch {
     void reject(TxnError error) {
         boolean adviceNamesRecord =
                 error.cause() instanceof InvalidRecordException || error.cause() instanceof InvalidTimestampException;
-        String next = error.recordLevel() && !adviceNamesRecord ? " Next: change the record, or " : " Next: change ";
+        String next = error.recordLevel() && !adviceNamesRecord ? "change the record, or " : "change ";
         // The caller of a pool has no transaction to abort, and no input record for a dead letter.
-        String message =
-                error.message().replaceFirst(" Next: .*?change ", next).replaceFirst("; write a dead letter [^.]*", "");
+        String nextStep =
+                error.nextStep().replaceFirst("^.*?change ", next).replaceFirst("; write a dead letter [^.]*", "");
         complete(new BatchResult.NotCommitted(new TxnError(
                 error.operation(),
                 error.category(),
@@ -177,7 +177,8 @@ final class PendingBatch {
                 error.partitions(),
                 false,
                 error.recordLevel(),
-                "The records are not committed: " + message)));
+                "The records are not committed: " + error.description(),
+                nextStep)));
     }
 
     /**
@@ -216,8 +217,8 @@ final class PendingBatch {
                 Map.of(),
                 true,
                 false,
-                "The records may be committed: the result of the commit is unknown (" + describe(why)
-                        + "). Next: when the brokers are available, wait for transaction.timeout.ms plus 10 s,"
+                "The records may be committed: the result of the commit is unknown (" + describe(why) + ").",
+                "when the brokers are available, wait for transaction.timeout.ms plus 10 s,"
                         + " and look for the records with read_committed before you send them again"
                         + " (see the guide producer.md)."));
     }
@@ -239,7 +240,8 @@ final class PendingBatch {
                 false,
                 false,
                 "The records are not committed: " + describe(why) + "." + last
-                        + (last.contains(advice) ? "" : " " + advice) + " Next: " + nextStep(why)));
+                        + (last.contains(advice) ? "" : " " + advice),
+                nextStep(why)));
     }
 
     private static boolean isErrorOfCode(Throwable why) {

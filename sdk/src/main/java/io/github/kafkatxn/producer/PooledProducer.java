@@ -1,6 +1,7 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.RecordParts;
+import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
@@ -120,8 +121,10 @@ final class PooledProducer extends Thread {
         queue.cannotConnect(
                 settings.transactionalId(),
                 error.cause() instanceof TransactionalIdAuthorizationException
-                        ? error.withDetail("The id is " + settings.transactionalId()
-                                + ", because the pool adds a suffix. Use an ACL with the pattern type PREFIXED.")
+                        ? ErrorBuilder.withDetail(
+                                error,
+                                "The id is " + settings.transactionalId()
+                                        + ", because the pool adds a suffix. Use an ACL with the pattern type PREFIXED.")
                         : error);
         queue.pause(backoff.apply(++failures));
     }

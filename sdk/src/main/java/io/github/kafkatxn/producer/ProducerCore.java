@@ -11,7 +11,6 @@ import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.KafkaException;
@@ -160,17 +159,7 @@ final class ProducerCore<K, V> {
      * afterwards.
      */
     synchronized void pause(Deadline end) {
-        boolean interrupted = false;
-        while (state != ProducerState.CLOSED && !end.hasPassed()) {
-            try {
-                TimeUnit.NANOSECONDS.timedWait(this, end.remaining().toNanos());
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        end.await(this, () -> state == ProducerState.CLOSED);
     }
 
     boolean isCallbackThread() {

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.producer;
 
+import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
@@ -13,10 +14,12 @@ final class TimeoutAdvice {
     static TxnError withAge(TxnError error, Duration age, ProducerSettings settings) {
         // After the timeout, the exception depends on the call and on the transaction version.
         return error.action() != Action.STOP && age.compareTo(settings.transactionTimeout()) >= 0
-                ? error.withDetail("The transaction began " + age.toMillis()
-                        + " ms ago, and the broker aborts a transaction that is still open after"
-                        + " transaction.timeout.ms="
-                        + settings.transactionTimeout().toMillis() + ".")
+                ? ErrorBuilder.withDetail(
+                        error,
+                        "The transaction began " + age.toMillis()
+                                + " ms ago, and the broker aborts a transaction that is still open after"
+                                + " transaction.timeout.ms="
+                                + settings.transactionTimeout().toMillis() + ".")
                 : error;
     }
 

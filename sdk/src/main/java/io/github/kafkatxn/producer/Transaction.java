@@ -2,6 +2,7 @@ package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.client.RecordData;
+import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
 import io.github.kafkatxn.result.Action;
@@ -347,12 +348,13 @@ public final class Transaction<K, V> {
             TxnError error = core.failure(Operation.SEND, exception, Condition.USABLE);
             // A record without a partition has not reached the buffer, so a serializer may have thrown the exception.
             if (exception instanceof TimeoutException && metadata.partition() != RecordMetadata.UNKNOWN_PARTITION) {
-                error = error.withDetail(deliveryAdvice());
+                error = ErrorBuilder.withDetail(error, deliveryAdvice());
             }
             // Many exceptions do not say in which topic a person must change something.
             fail(
                     error.action() == Action.STOP
-                            ? error.withDetail("The record belongs to the topic " + metadata.topic() + ".")
+                            ? ErrorBuilder.withDetail(
+                                    error, "The record belongs to the topic " + metadata.topic() + ".")
                             : error);
         }
     }
@@ -437,8 +439,8 @@ public final class Transaction<K, V> {
         String what = late instanceof TimeoutException
                 ? "records were not delivered within " + deadline.limit().toMillis() + " ms"
                 : "flush failed";
-        return fail(core.failure(Operation.SEND, new TimeoutException(what, late), Condition.USABLE)
-                .withDetail(deliveryAdvice()));
+        return fail(ErrorBuilder.withDetail(
+                core.failure(Operation.SEND, new TimeoutException(what, late), Condition.USABLE), deliveryAdvice()));
     }
 
     private String deliveryAdvice() {
@@ -451,7 +453,7 @@ public final class Transaction<K, V> {
     }
 
     TransactionStats stats() {
-        return new TransactionStats(records, inputs.partitions(), Duration.ofNanos(System.nanoTime() - startNanos));
+        return new TransactionStats(records, Duration.ofNanos(System.nanoTime() - startNanos));
     }
 
     private @Nullable TxnError sendRefusal() {
@@ -482,8 +484,8 @@ public final class Transaction<K, V> {
                 Map.of(),
                 false,
                 false,
-                "Record not sent: an earlier record of the transaction is invalid. Next: follow the error that commit"
-                        + " returns, and send this record again in the next transaction.");
+                "Record not sent: an earlier record of the transaction is invalid.",
+                "follow the error that commit returns, and send this record again in the next transaction.");
     }
 
     private @Nullable TxnError refusal(Operation operation) {

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.ProducerInternals;
+import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.producer.TransactionListener.Outcome;
 import io.github.kafkatxn.result.Action;
@@ -72,7 +73,7 @@ final class TransactionEnd<K, V> {
     TxnError wrongState(Operation operation, ProducerState state) {
         TxnError error = UsageErrors.wrongState(operation, state);
         return inDoubt && !error.inDoubt()
-                ? UsageErrors.inDoubt(error.withDetail("The transaction may be committed."))
+                ? ErrorBuilder.from(error).inDoubt(true).build()
                 : error;
     }
 
@@ -132,8 +133,9 @@ final class TransactionEnd<K, V> {
         unansweredAborts++;
         boolean hopeless = blocked || unansweredAborts >= MAX_UNANSWERED_ABORTS;
         Condition condition = hopeless ? Condition.UNUSABLE : Condition.COMPLETING;
-        TxnError error =
-                ErrorClassifier.classify(Operation.ABORT, failure, condition).withCause(withEarlierFailure(failure));
+        TxnError error = ErrorBuilder.from(ErrorClassifier.classify(Operation.ABORT, failure, condition))
+                .cause(withEarlierFailure(failure))
+                .build();
         return error.action() == Action.RETRY_CALL ? TxnResult.failure(error) : dead(error);
     }
 

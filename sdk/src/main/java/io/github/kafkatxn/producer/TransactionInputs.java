@@ -1,5 +1,6 @@
 package io.github.kafkatxn.producer;
 
+import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.internal.wire.MissingCapabilityException;
 import io.github.kafkatxn.internal.wire.RefusedPartitionsException;
@@ -12,7 +13,6 @@ import io.github.kafkatxn.share.ShareAcknowledgements;
 import io.github.kafkatxn.share.ShareGroupMetadata;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -37,7 +37,6 @@ final class TransactionInputs<K, V> {
     private final ProducerCore<K, V> core;
     private final Transaction<K, V> transaction;
     private final TransactionEnd<K, V> end;
-    private final Set<TopicPartition> partitions = new HashSet<>();
     private @Nullable OffsetsPath offsetsPath;
 
     TransactionInputs(ProducerCore<K, V> core, Transaction<K, V> transaction, TransactionEnd<K, V> end) {
@@ -89,7 +88,6 @@ final class TransactionInputs<K, V> {
             TxnError error = error(Operation.SEND_OFFSETS, exception);
             return TxnResult.failure(transaction.fail(namingPartitions(error, copy)));
         }
-        partitions.addAll(copy.keySet());
         offsetsPath().ifPresent(core.listeners::offsets);
         return TxnResult.success(copy);
     }
@@ -134,11 +132,6 @@ final class TransactionInputs<K, V> {
         return Optional.ofNullable(offsetsPath);
     }
 
-    /** {@return the number of partitions whose offsets are part of the transaction} */
-    int partitions() {
-        return partitions.size();
-    }
-
     /**
      * Runs a call and returns its exception. Rethrows an {@link Error}, and a checked exception of Kotlin or Scala
      * code. The transaction can then only be aborted, too.
@@ -161,7 +154,9 @@ final class TransactionInputs<K, V> {
 
     private TxnError error(Operation operation, RuntimeException exception) {
         return exception instanceof RefusedPartitionsException refused
-                ? core.failure(operation, refused.decisive(), Condition.USABLE).withPartitions(refused.partitions())
+                ? ErrorBuilder.from(core.failure(operation, refused.decisive(), Condition.USABLE))
+                        .partitions(refused.partitions())
+                        .build()
                 : core.failure(operation, exception, Condition.USABLE);
     }
 
@@ -172,14 +167,16 @@ final class TransactionInputs<K, V> {
                     offsets.entrySet(),
                     Comparator.comparing(offset -> offset.getValue().metadata().length()));
             TopicPartition longest = largest.getKey();
-            return error.withPartitions(Map.of(longest, error.cause()))
-                    .withDetail("The offset of " + longest + " has the longest metadata.");
+            return ErrorBuilder.from(error)
+                    .partitions(Map.of(longest, error.cause()))
+                    .detail("The offset of " + longest + " has the longest metadata.")
+                    .build();
         }
         if (!error.partitions().isEmpty() || !(error.cause() instanceof TopicAuthorizationException)) {
             return error;
         }
         Set<String> topics =
                 offsets.keySet().stream().map(TopicPartition::topic).collect(Collectors.toCollection(TreeSet::new));
-        return error.withDetail("The offsets belong to the topics " + topics + ".");
+        return ErrorBuilder.withDetail(error, "The offsets belong to the topics " + topics + ".");
     }
 }

@@ -6,7 +6,6 @@ import io.github.kafkatxn.result.BatchResult;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerConfig;
@@ -248,19 +247,7 @@ public final class TransactionPool<K, V> implements AutoCloseable {
             thread.start();
             closing.add(thread);
         }
-        boolean interrupted = false;
-        for (Thread thread : closing) {
-            while (thread.isAlive() && !deadline.hasPassed()) {
-                try {
-                    TimeUnit.NANOSECONDS.timedJoin(thread, deadline.remaining().toNanos());
-                } catch (InterruptedException e) {
-                    interrupted = true;
-                }
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        closing.forEach(deadline::join);
     }
 
     private synchronized void enter() {
@@ -285,18 +272,8 @@ public final class TransactionPool<K, V> implements AutoCloseable {
     /** {@return false if the pool was already closed} */
     private synchronized boolean awaitCalls(Deadline deadline) {
         boolean first = !closed;
-        boolean interrupted = false;
         closed = true;
-        while (first && users > 1 && !deadline.hasPassed()) {
-            try {
-                TimeUnit.NANOSECONDS.timedWait(this, deadline.remaining().toNanos());
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        deadline.await(this, () -> !first || users <= 1);
         return first;
     }
 }

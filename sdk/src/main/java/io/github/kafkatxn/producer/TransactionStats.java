@@ -6,8 +6,7 @@ import java.time.Duration;
  * The size and duration of a transaction. Later versions can add components to this record.
  *
  * @param records how many records were sent in it
- * @param inputPartitions number of partitions whose input offsets were added
  * @param duration time from {@code beginTransaction} to the response to the commit or abort. In the result of
  *     {@code flush()}, the time until that call returns
  */
-public record TransactionStats(long records, int inputPartitions, Duration duration) {}
+public record TransactionStats(long records, Duration duration) {}

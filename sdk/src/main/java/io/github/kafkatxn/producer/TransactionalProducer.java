@@ -4,6 +4,7 @@ import io.github.kafkatxn.internal.client.Bootstrap;
 import io.github.kafkatxn.internal.client.ClientCreationException;
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.client.RetryClock;
+import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.producer.TransactionListener.Outcome;
 import io.github.kafkatxn.result.Action;
@@ -216,15 +217,8 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
         }
         next.close(Duration.ofSeconds(1));
         // Both producers are closed, so the caller cannot repeat init.
-        return TxnResult.failure(new TxnError(
-                error.operation(),
-                error.category(),
-                error.action(),
-                error.cause(),
-                error.partitions(),
-                error.inDoubt(),
-                error.recordLevel(),
-                error.message().replace("call init again", "call recreate again")));
+        String nextStep = error.nextStep().replace("call init again", "call recreate again");
+        return TxnResult.failure(ErrorBuilder.from(error).nextStep(nextStep).build());
     }
 
     /**
@@ -275,7 +269,7 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
     private TxnError noPartitions(ProducerCore<K, V> c, String topic, RuntimeException failure) {
         TxnError error = c.failure(Operation.PARTITIONS_FOR, failure, Condition.USABLE);
         return failure.getCause() instanceof UnknownTopicOrPartitionException
-                ? error.withDetail("Create the topic " + topic + " first: it does not exist.")
+                ? ErrorBuilder.withDetail(error, "Create the topic " + topic + " first: it does not exist.")
                 : error;
     }
 
@@ -374,7 +368,7 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
         if (unclear && current.state() != ProducerState.CLOSED) {
             InitDiagnosis diagnosis = InitDiagnosis.of(settings, deadline, failure instanceof TimeoutException);
             waitsForMarkers = diagnosis.waitsForMarkers;
-            error = error.withDetail(diagnosis.text);
+            error = ErrorBuilder.withDetail(error, diagnosis.text);
         }
         return TxnResult.failure(error);
     }

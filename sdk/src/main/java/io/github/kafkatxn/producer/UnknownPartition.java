@@ -71,7 +71,8 @@ final class UnknownPartition {
                 Map.of(partition, cause),
                 false,
                 true,
-                cause.getMessage() + ". Next: change the number of partitions of the topic.");
+                cause.getMessage() + ".",
+                "change the number of partitions of the topic.");
     }
 
     private boolean hasNewMetadata() {

@@ -58,8 +58,9 @@ public final class ErrorClassifier {
         ErrorCategory category = Categories.of(operation, kind);
         boolean inDoubt = isInDoubt(operation, kind, condition);
         boolean recordLevel = action == Action.STOP && isRecordLevel(operation, kind);
-        String message = ErrorText.of(operation, cause, category, action, inDoubt, recordLevel);
-        return new TxnError(operation, category, action, cause, Map.of(), inDoubt, recordLevel, message);
+        String description = ErrorText.description(operation, cause, category, action, inDoubt);
+        String nextStep = ErrorText.nextStep(operation, cause, action, inDoubt, recordLevel);
+        return new TxnError(operation, category, action, cause, Map.of(), inDoubt, recordLevel, description, nextStep);
     }
 
     private static boolean isInDoubt(Operation operation, ExceptionKind kind, Condition condition) {

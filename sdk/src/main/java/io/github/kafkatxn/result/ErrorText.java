@@ -6,21 +6,16 @@ import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 
-/** Writes the message of an error: what failed, why, and the next step. */
+/** Writes the description and the next step of an error. */
 final class ErrorText {
     private static final String SAME_ID = " with the same transactional.id, and continue at the committed offsets";
     private static final String WITHOUT_OFFSET = " (without one, seek to the first record that you have read)";
 
     private ErrorText() {}
 
-    static String of(
-            Operation operation,
-            Throwable cause,
-            ErrorCategory category,
-            Action action,
-            boolean inDoubt,
-            boolean recordLevel) {
-        StringBuilder text = new StringBuilder(400);
+    static String description(
+            Operation operation, Throwable cause, ErrorCategory category, Action action, boolean inDoubt) {
+        StringBuilder text = new StringBuilder();
         text.append(operation).append(" failed (").append(category).append("): ");
         describe(text, cause);
         if (operation == Operation.INIT) {
@@ -30,7 +25,14 @@ final class ErrorText {
         if (inDoubt) {
             text.append(" The transaction may be committed.");
         }
-        text.append(" Next: ");
+        if (action == Action.RECREATE && cause instanceof ProducerFencedException) {
+            text.append(" If this happens often, look for another running producer with the same transactional.id.");
+        }
+        return text.toString();
+    }
+
+    static String nextStep(Operation operation, Throwable cause, Action action, boolean inDoubt, boolean recordLevel) {
+        StringBuilder text = new StringBuilder();
         switch (action) {
             case RETRY_CALL -> retry(text, operation, cause);
             case ABORT_AND_REPLAY -> replay(text, operation, cause);
@@ -44,10 +46,6 @@ final class ErrorText {
                 text.append(operation == Operation.CLOSE ? "create a producer" : "close this producer, create one");
                 boolean continues = operation != Operation.INIT && operation != Operation.CLOSE;
                 text.append(SAME_ID).append(continues ? WITHOUT_OFFSET : "").append('.');
-                if (cause instanceof ProducerFencedException) {
-                    text.append(" If this happens often, look for another running producer with the same")
-                            .append(" transactional.id.");
-                }
             }
             case STOP -> stop(text, operation, cause, inDoubt, recordLevel);
         }

@@ -22,7 +22,8 @@ import org.apache.kafka.common.TopicPartition;
  *     such a transaction was not committed
  * @param recordLevel whether a serde, the producer or a broker has rejected a record. It will probably fail again. A
  *     wrong setting or a missing schema rejects good records too, so check the cause before you write a dead letter
- * @param message what failed, why, and the next step
+ * @param description what failed and why. Log it instead of {@link #message()} if your code takes the next step itself
+ * @param nextStep the action in words, such as "call commit again". For {@link Action#STOP}, it says what to change
  */
 public record TxnError(
         Operation operation,
@@ -32,7 +33,8 @@ public record TxnError(
         Map<TopicPartition, Throwable> partitions,
         boolean inDoubt,
         boolean recordLevel,
-        String message) {
+        String description,
+        String nextStep) {
 
     /**
      * Checks the arguments and copies the map.
@@ -44,58 +46,27 @@ public record TxnError(
      * @param partitions without null keys and values
      * @param inDoubt whether the transaction may have been committed
      * @param recordLevel whether a serde, the producer or a broker has rejected a record
-     * @param message not null
+     * @param description not null
+     * @param nextStep not null
      */
     public TxnError {
         Objects.requireNonNull(operation, "operation");
         Objects.requireNonNull(category, "category");
         Objects.requireNonNull(action, "action");
         Objects.requireNonNull(cause, "cause");
-        Objects.requireNonNull(message, "message");
+        Objects.requireNonNull(description, "description");
+        Objects.requireNonNull(nextStep, "nextStep");
         partitions = Map.copyOf(partitions);
     }
 
-    /**
-     * Returns a copy with the exception of each partition.
-     *
-     * @param failures the exceptions by partition
-     * @return the copy
-     */
-    public TxnError withPartitions(Map<TopicPartition, Throwable> failures) {
-        return new TxnError(operation, category, action, cause, failures, inDoubt, recordLevel, message);
-    }
-
-    /**
-     * Returns a copy with another cause. Use it if an earlier failure caused this one.
-     *
-     * @param first the earlier failure
-     * @return the copy
-     */
-    public TxnError withCause(Throwable first) {
-        return new TxnError(operation, category, action, first, partitions, inDoubt, recordLevel, message);
-    }
-
-    /**
-     * Returns a copy with one more sentence at the end of the message.
-     *
-     * @param detail the sentence
-     * @return the copy
-     */
-    public TxnError withDetail(String detail) {
-        String longer = message + (message.endsWith(".") ? " " : ". ") + detail;
-        return new TxnError(operation, category, action, cause, partitions, inDoubt, recordLevel, longer);
-    }
-
-    /** {@return the message without the next step} Use it if your code takes this step itself. */
-    public String description() {
-        int next = message.indexOf(" Next: ");
-        int end = next < 0 ? -1 : message.indexOf(". ", next);
-        return next < 0 ? message : message.substring(0, next) + (end < 0 ? "" : message.substring(end + 1));
+    /** {@return the description, followed by the next step} */
+    public String message() {
+        return description + " Next: " + nextStep;
     }
 
     /** {@return the message} */
     @Override
     public String toString() {
-        return message;
+        return message();
     }
 }

@@ -13,7 +13,7 @@ final class Events {
     private Events() {}
 
     static TransactionStats stats(long records, Duration duration) {
-        return new TransactionStats(records, 1, duration);
+        return new TransactionStats(records, duration);
     }
 
     static TxnError error(ErrorCategory category, Action action) {
@@ -26,6 +26,7 @@ final class Events {
 
     private static TxnError error(ErrorCategory category, Action action, boolean inDoubt) {
         Throwable cause = new IllegalStateException(category + " " + action);
-        return new TxnError(Operation.COMMIT, category, action, cause, Map.of(), inDoubt, false, "test error");
+        return new TxnError(
+                Operation.COMMIT, category, action, cause, Map.of(), inDoubt, false, "Test error.", "stop.");
     }
 }

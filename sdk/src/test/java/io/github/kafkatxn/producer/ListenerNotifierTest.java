@@ -29,14 +29,14 @@ class ListenerNotifierTest {
                     notifier.begin();
                     notifier.retry(Operation.COMMIT, new IllegalStateException());
                     notifier.inDoubt(error);
-                    notifier.end(Outcome.COMMITTED, new TransactionStats(1, 2, Duration.ofMillis(3)), null);
-                    notifier.end(Outcome.ABORTED, new TransactionStats(1, 2, Duration.ofMillis(3)), error);
+                    notifier.end(Outcome.COMMITTED, new TransactionStats(1, Duration.ofMillis(3)), null);
+                    notifier.end(Outcome.ABORTED, new TransactionStats(1, Duration.ofMillis(3)), error);
                 })
                 .doesNotThrowAnyException();
 
         assertThat(events)
                 .containsExactly(
-                        "id begin", "id retry commit", "id inDoubt", "id COMMITTED 1 2 false", "id ABORTED 1 2 true");
+                        "id begin", "id retry commit", "id inDoubt", "id COMMITTED 1 false", "id ABORTED 1 true");
     }
 
     @Test
@@ -47,7 +47,7 @@ class ListenerNotifierTest {
                     notifier.begin();
                     notifier.retry(Operation.COMMIT, new IllegalStateException());
                     notifier.inDoubt(UsageErrors.ended(Operation.COMMIT));
-                    notifier.end(Outcome.ABANDONED, new TransactionStats(0, 0, Duration.ZERO), null);
+                    notifier.end(Outcome.ABANDONED, new TransactionStats(0, Duration.ZERO), null);
                 })
                 .doesNotThrowAnyException();
     }
@@ -60,8 +60,7 @@ class ListenerNotifierTest {
 
         @Override
         public void onEnd(String id, Outcome outcome, TransactionStats stats, Optional<TxnError> error) {
-            events.add(id + " " + outcome + " " + stats.records() + " " + stats.inputPartitions() + " "
-                    + error.isPresent());
+            events.add(id + " " + outcome + " " + stats.records() + " " + error.isPresent());
         }
 
         @Override

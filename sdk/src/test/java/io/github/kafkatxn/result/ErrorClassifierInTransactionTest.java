@@ -48,11 +48,10 @@ class ErrorClassifierInTransactionTest {
     }
 
     @Test
-    void theDescriptionOmitsTheWholeNextStep() {
-        assertThat(ErrorClassifier.classify(SEND, new TimeoutException("expired"), USABLE)
-                        .withDetail("Check it.")
+    void theDescriptionHasTheWholeCauseButNoNextStep() {
+        assertThat(ErrorClassifier.classify(SEND, new TimeoutException("expired. Next: offset 7. Really"), USABLE)
                         .description())
-                .isEqualTo("send failed (ABORTABLE): TimeoutException: expired. Check it.");
+                .isEqualTo("send failed (ABORTABLE): TimeoutException: expired. Next: offset 7. Really.");
     }
 
     /** No error is RETRIABLE, because a second call could write the record twice. */

@@ -3,6 +3,7 @@ package io.github.kafkatxn.result;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.kafkatxn.internal.error.ErrorBuilder;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
@@ -103,12 +104,14 @@ class TxnResultTest {
     }
 
     @Test
-    void withPartitionsCopiesTheMap() {
+    void anErrorCopiesItsPartitions() {
         TopicPartition partition = new TopicPartition("in", 0);
         Map<TopicPartition, Throwable> failures = new HashMap<>();
         failures.put(partition, new RecordTooLargeException("too large"));
 
-        TxnError error = error(ErrorCategory.ABORTABLE).withPartitions(failures);
+        TxnError error = ErrorBuilder.from(error(ErrorCategory.ABORTABLE))
+                .partitions(failures)
+                .build();
         failures.clear();
 
         assertThat(error.partitions()).containsOnlyKeys(partition);
@@ -118,6 +121,14 @@ class TxnResultTest {
     private static TxnError error(ErrorCategory category) {
         Throwable cause = new RecordTooLargeException("too large");
         return new TxnError(
-                Operation.SEND, category, Action.STOP, cause, Map.of(), false, true, "send failed: too large.");
+                Operation.SEND,
+                category,
+                Action.STOP,
+                cause,
+                Map.of(),
+                false,
+                true,
+                "send failed: too large.",
+                "change the record.");
     }
 }

@@ -52,7 +52,6 @@ abstract class CommitContract extends ProducerContract {
         TransactionStats stats = transaction.commit().orElseThrow();
 
         assertThat(stats.records()).isEqualTo(1);
-        assertThat(stats.inputPartitions()).isEqualTo(1);
         assertThat(probe().committedValues(out)).containsExactly("a");
         probe().awaitCommittedOffset(group, in, 7);
     }

@@ -79,7 +79,7 @@ abstract class OffsetsContract extends ProducerContract {
 
         assertThat(s.transaction.sendOffsetsToTransaction(Map.of(), s.group()).isSuccess())
                 .isTrue();
-        assertThat(s.transaction.commit().orElseThrow().inputPartitions()).isZero();
+        s.transaction.commit().orElseThrow();
         s.assertVisible();
 
         Transaction<String, String> empty = s.producer.beginTransaction().orElseThrow();

@@ -18,14 +18,10 @@ import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLHandshakeException;
-import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.Serializer;
@@ -100,23 +96,6 @@ class ProducerResultsTest extends ProducerContract {
         assertThat(errorsOfSerializer(new RuntimeException("no JSON"), new KafkaException("no JSON")))
                 .allMatch(error -> error.recordLevel() && error.action() == Action.STOP)
                 .allMatch(error -> error.message().contains("no JSON"));
-    }
-
-    @Test
-    @SuppressWarnings("removal") // The test has no consumer.
-    void theStatisticsCountTheOffsetsOfAllCalls() {
-        String in = topic("in", 2);
-        ConsumerGroupMetadata group = new ConsumerGroupMetadata(unique("group"));
-        Transaction<String, String> transaction =
-                ready(defaults()).beginTransaction().orElseThrow();
-        for (int partition : List.of(0, 1, 0)) {
-            transaction
-                    .sendOffsetsToTransaction(
-                            Map.of(new TopicPartition(in, partition), new OffsetAndMetadata(0)), group)
-                    .orElseThrow();
-        }
-
-        assertThat(transaction.commit().orElseThrow().inputPartitions()).isEqualTo(2);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.jdbc;
 
 import io.github.kafkatxn.internal.client.RecordParts;
+import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.jdbc.OutboxTables.RelayRow;
 import io.github.kafkatxn.jdbc.OutboxTables.ReplacedException;
 import io.github.kafkatxn.jdbc.internal.PositionGuard;
@@ -307,7 +308,7 @@ final class OutboxRelay {
                 || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
             change = "Increase that property of the outbox in all instances.";
         }
-        if (error.message().endsWith("The record belongs to the topic " + name + ".")) {
+        if (error.description().endsWith("The record belongs to the topic " + name + ".")) {
             return " The rejected record is the position of the relay, so do not delete rows. " + change;
         }
         return " All later rows wait. " + change + " Delete the row only if its record must never be sent.";
@@ -337,7 +338,8 @@ final class OutboxRelay {
     void close() {
         closedAt = System.nanoTime();
         closed.countDown();
-        awaitEnd();
+        // An interrupt must not end the wait, because the rows of a job would then wait for its next start.
+        new Deadline(closedAt, CLOSE_TIMEOUT).join(thread);
         TransactionalProducer<byte[], byte[]> current = producer;
         if (thread.isAlive()) {
             KafkaException timeout = notFinished();
@@ -368,21 +370,5 @@ final class OutboxRelay {
                     + ". If a topic or a partition does not exist, all later rows wait until you create it.";
         }
         return new KafkaException(last == null ? message : message + " Last failure: " + last, last);
-    }
-
-    /** Waits despite an interrupt, because the rows of a job would otherwise wait for its next start. */
-    private void awaitEnd() {
-        boolean interrupted = false;
-        long end = closedAt + CLOSE_TIMEOUT.toNanos();
-        while (thread.isAlive() && end - System.nanoTime() > 0) {
-            try {
-                TimeUnit.NANOSECONDS.timedJoin(thread, end - System.nanoTime());
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

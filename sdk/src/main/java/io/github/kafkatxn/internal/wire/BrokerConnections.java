@@ -150,10 +150,7 @@ public final class BrokerConnections {
     public void close(Deadline deadline) {
         closed.countDown();
         loop.close();
-        uninterruptibly(() -> {
-            thread.join(Math.max(1, deadline.remaining().toMillis()));
-            return true;
-        });
+        deadline.join(thread);
         metrics.close();
     }
 

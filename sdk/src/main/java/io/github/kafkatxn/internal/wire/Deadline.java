@@ -1,6 +1,8 @@
 package io.github.kafkatxn.internal.wire;
 
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * The deadline of a call. All waits of the call share it.
@@ -53,5 +55,37 @@ public record Deadline(long startNanos, Duration limit) {
     /** {@return the remaining time; zero after the deadline} */
     public Duration remaining() {
         return Duration.ofNanos(Math.max(0, nanoTime() - System.nanoTime()));
+    }
+
+    /** Waits until a thread has ended or the deadline has passed. An interrupt only sets the flag. */
+    public void join(Thread thread) {
+        awaitUninterruptibly(() -> !thread.isAlive(), nanos -> TimeUnit.NANOSECONDS.timedJoin(thread, nanos));
+    }
+
+    /**
+     * Waits until a condition is true or the deadline has passed. An interrupt only sets the flag.
+     *
+     * @param monitor the caller holds it; other threads notify it when the condition changes
+     */
+    public void await(Object monitor, BooleanSupplier condition) {
+        awaitUninterruptibly(condition, nanos -> TimeUnit.NANOSECONDS.timedWait(monitor, nanos));
+    }
+
+    private void awaitUninterruptibly(BooleanSupplier condition, TimedWait wait) {
+        boolean interrupted = false;
+        while (!condition.getAsBoolean() && !hasPassed()) {
+            try {
+                wait.atMost(remaining().toNanos());
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private interface TimedWait {
+        void atMost(long nanos) throws InterruptedException;
     }
 }

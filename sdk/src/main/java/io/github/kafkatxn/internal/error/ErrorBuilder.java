@@ -1,0 +1,81 @@
+package io.github.kafkatxn.internal.error;
+
+import io.github.kafkatxn.result.TxnError;
+import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
+
+/** Builds a changed copy of an error, for callers that know more than the classifier. Not thread-safe. */
+public final class ErrorBuilder {
+    private static final String DOUBT = "The transaction may be committed.";
+
+    private final TxnError original;
+    private Throwable cause;
+    private Map<TopicPartition, Throwable> partitions;
+    private boolean inDoubt;
+    private String description;
+    private String nextStep;
+
+    private ErrorBuilder(TxnError original) {
+        this.original = original;
+        this.cause = original.cause();
+        this.partitions = original.partitions();
+        this.inDoubt = original.inDoubt();
+        this.description = original.description();
+        this.nextStep = original.nextStep();
+    }
+
+    /** {@return a builder with the components of an error} */
+    public static ErrorBuilder from(TxnError error) {
+        return new ErrorBuilder(error);
+    }
+
+    /** {@return a copy of an error with more sentences at the end of its description} */
+    public static TxnError withDetail(TxnError error, String detail) {
+        return from(error).detail(detail).build();
+    }
+
+    /** Replaces the cause. */
+    public ErrorBuilder cause(Throwable cause) {
+        this.cause = cause;
+        return this;
+    }
+
+    /** Replaces the exceptions of the partitions. */
+    public ErrorBuilder partitions(Map<TopicPartition, Throwable> partitions) {
+        this.partitions = partitions;
+        return this;
+    }
+
+    /** Sets whether the transaction may be committed, and adds or removes the sentence that says so. */
+    public ErrorBuilder inDoubt(boolean inDoubt) {
+        this.inDoubt = inDoubt;
+        description = description.replace(" " + DOUBT, "");
+        return inDoubt ? detail(DOUBT) : this;
+    }
+
+    /** Adds sentences at the end of the description. */
+    public ErrorBuilder detail(String detail) {
+        description += (description.endsWith(".") ? " " : ". ") + detail;
+        return this;
+    }
+
+    /** Replaces the next step. */
+    public ErrorBuilder nextStep(String nextStep) {
+        this.nextStep = nextStep;
+        return this;
+    }
+
+    /** {@return the changed error} */
+    public TxnError build() {
+        return new TxnError(
+                original.operation(),
+                original.category(),
+                original.action(),
+                cause,
+                partitions,
+                inDoubt,
+                original.recordLevel(),
+                description,
+                nextStep);
+    }
+}

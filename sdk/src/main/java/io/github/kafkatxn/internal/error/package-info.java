@@ -1,0 +1,5 @@
+/** Changes the errors that the classifier creates. Not part of the public API. */
+@NullMarked
+package io.github.kafkatxn.internal.error;
+
+import org.jspecify.annotations.NullMarked;
