@@ -8,11 +8,13 @@ import io.github.kafkatxn.internal.serde.TopicSerdes;
 import io.github.kafkatxn.processor.Topic;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.jspecify.annotations.Nullable;
 
 /** Serializes the records of an outbox. Thread-safe: one thread at a time uses the serdes of a topic. */
@@ -33,6 +35,9 @@ final class OutboxSerializer implements AutoCloseable {
     /** The serdes for each topic name. */
     private final Map<String, LockedSerdes> topics = new ConcurrentHashMap<>();
 
+    /** The number of topics with open serdes. An application may create a new {@link Topic} for each record. */
+    private final AtomicInteger open = new AtomicInteger();
+
     OutboxSerializer(Map<String, Object> properties) {
         this.properties = properties;
         this.limit = RecordSizeLimit.of(properties);
@@ -44,22 +49,27 @@ final class OutboxSerializer implements AutoCloseable {
             throw new IllegalArgumentException(
                     "the ProducerRecord names the topic " + record.topic() + ", but the Topic argument names " + name);
         }
-        Headers headers = RecordData.copy(record.headers());
-        byte[] key;
-        byte[] value;
+        Headers headers = new RecordHeaders(record.headers());
+        byte[] encoded;
         LockedSerdes sameName = topics.computeIfAbsent(
                 name, absent -> new LockedSerdes(new TopicSerdes(properties, Map.of()), new ReentrantLock()));
+        if (open.get() >= TopicSerdes.MAX_TOPICS) {
+            closeIdleSerdes();
+        }
         sameName.lock().lock();
+        int before = sameName.serdes().size();
         try {
             TopicSerdes.OfTopic<K, V> serdes =
                     ContextClassLoader.with(classLoader, () -> sameName.serdes().of(topic));
-            key = RecordData.serialize(serdes.keySerializer(), name, headers, record.key());
-            value = RecordData.serialize(serdes.valueSerializer(), name, headers, record.value());
+            byte[] key = RecordData.serialize(serdes.keySerializer(), name, headers, record.key());
+            byte[] value = RecordData.serialize(serdes.valueSerializer(), name, headers, record.value());
+            // A serializer may reuse the arrays of its headers, so this needs the lock, too.
+            encoded = RecordCodec.encode(
+                    new ProducerRecord<>(name, record.partition(), record.timestamp(), key, value, headers));
         } finally {
+            open.addAndGet(sameName.serdes().size() - before);
             sameName.lock().unlock();
         }
-        byte[] encoded = RecordCodec.encode(
-                new ProducerRecord<>(name, record.partition(), record.timestamp(), key, value, headers));
         int size = encoded.length + BATCH_OVERHEAD;
         if (size > limit.bytes()) {
             throw new RecordTooLargeException(
@@ -70,11 +80,16 @@ final class OutboxSerializer implements AutoCloseable {
 
     @Override
     public void close() {
+        closeIdleSerdes();
+    }
+
+    private void closeIdleSerdes() {
         for (LockedSerdes sameName : topics.values()) {
             // A serializer may wait for a schema registry. Outbox.close() must not wait for it, or close it during a
             // call.
             if (sameName.lock().tryLock()) {
                 try {
+                    open.addAndGet(-sameName.serdes().size());
                     sameName.serdes().close();
                 } finally {
                     sameName.lock().unlock();

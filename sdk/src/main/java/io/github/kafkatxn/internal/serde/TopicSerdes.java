@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** The serdes of topics, created when they are first needed. Not thread-safe. */
 public final class TopicSerdes implements AutoCloseable {
     /** An application may create a new {@link Topic} for each record, so the oldest serdes are closed at a limit. */
-    private static final int MAX_TOPICS = 1_000;
+    public static final int MAX_TOPICS = 1_000;
 
     /** The limit for topics with the same name. An application may have one for each type of its events. */
     private static final int MAX_WITH_SAME_NAME = 50;
@@ -124,6 +124,11 @@ public final class TopicSerdes implements AutoCloseable {
             Utils.closeQuietly(key, "key serde");
             Utils.closeQuietly(value, "value serde");
         }
+    }
+
+    /** {@return the number of topics whose serdes are open} */
+    public int size() {
+        return all.size();
     }
 
     // The map has the serdes of a topic under that topic.

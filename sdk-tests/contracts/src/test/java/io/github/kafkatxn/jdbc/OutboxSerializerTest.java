@@ -1,0 +1,44 @@
+package io.github.kafkatxn.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.processor.Topic;
+import io.github.kafkatxn.producer.ProducerSettings;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.Serde;
+import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.api.Test;
+
+class OutboxSerializerTest {
+    private final AtomicInteger open = new AtomicInteger();
+
+    @Test
+    void aNewTopicForEachRecordKeepsALimitedNumberOfSerdes() {
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers("localhost:9092")
+                .transactionalId("id")
+                .build();
+        try (OutboxSerializer serializer = new OutboxSerializer(settings.properties())) {
+            for (int i = 0; i < 5_000; i++) {
+                String name = "tenant-" + i % 500;
+                serializer.serialize(
+                        Topic.of(name, Serdes::String, this::countedSerde), new ProducerRecord<>(name, "order"));
+
+                assertThat(open).hasValueLessThanOrEqualTo(1_000);
+            }
+        }
+        assertThat(open).hasValue(0);
+    }
+
+    private Serde<String> countedSerde() {
+        open.incrementAndGet();
+        return new Serdes.WrapperSerde<>(
+                Serdes.String().serializer(), Serdes.String().deserializer()) {
+            @Override
+            public void close() {
+                open.decrementAndGet();
+            }
+        };
+    }
+}
