@@ -51,7 +51,7 @@ final class CollectedOutputs implements Outputs {
             failure = failure == null ? exception : failure;
             throw exception;
         }
-        Headers headers = RecordData.copy(record.headers());
+        Headers headers = new RecordHeaders(record.headers());
         add(topic, record.partition(), record.timestamp(), record.key(), record.value(), headers);
     }
 
@@ -78,7 +78,7 @@ final class CollectedOutputs implements Outputs {
                     ? null
                     : topics.partition(worker, name, partition, key, keyBytes, value, valueBytes);
             ProducerRecord<byte[], byte[]> record =
-                    new ProducerRecord<>(name, chosen, timestamp, keyBytes, valueBytes, headers);
+                    new ProducerRecord<>(name, chosen, timestamp, keyBytes, valueBytes, RecordData.copy(headers));
             int size = RecordSize.of(record);
             RecordSizeLimit limit = worker.lane.settings.sizeLimit;
             if (size > limit.bytes()) {

@@ -7,6 +7,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,10 +54,11 @@ final class CollectedBatch<K, V> implements TransactionPool.Batch<K, V> {
                     + Thread.currentThread().getName() + " does not own this batch, thread " + owner.getName()
                     + " does. Call send only on the thread that has called run()");
         }
-        Headers headers = RecordData.copy(record.headers());
+        Headers headers = new RecordHeaders(record.headers());
         byte[] key = serialize("key", keySerializer, record.topic(), headers, record.key());
         byte[] value = serialize("value", valueSerializer, record.topic(), headers, record.value());
-        records.add(new ProducerRecord<>(record.topic(), record.partition(), record.timestamp(), key, value, headers));
+        records.add(new ProducerRecord<>(
+                record.topic(), record.partition(), record.timestamp(), key, value, RecordData.copy(headers)));
     }
 
     /** A framework can create the serializer from a class name, so the compiler cannot check its type. */

@@ -6,7 +6,9 @@ import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionPool;
 import java.time.Duration;
+import java.util.List;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -77,5 +79,57 @@ class ReusedObjectsTest extends ProcessorContract {
                 .extracting(
                         record -> (int) record.headers().lastHeader("number").value()[0])
                 .containsExactly(1, 2, 3);
+    }
+
+    @Test
+    void aProcessorCopiesTheHeadersOfASerializer() {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+        Topic<String, String> out = Topic.of(
+                topics.out(), Serdes::String, () -> Serdes.serdeFrom(new LengthInHeader(), new StringDeserializer()));
+
+        start(withDefaults(topics).on(topics.input(), (record, outputs) -> {
+            outputs.send(out, null, "a");
+            outputs.send(out, null, "bb");
+        }));
+
+        awaitLagZero(topics);
+        assertThat(lengths(topics.out())).containsExactly(1, 2);
+    }
+
+    @Test
+    void aPoolCopiesTheHeadersOfASerializer() {
+        String out = topic("out", 1);
+        ProducerSettings settings = ProducerSettings.builder()
+                .transactionalId(unique("id"))
+                .bootstrapServers(bootstrapServers())
+                .build();
+        try (TransactionPool<String, String> pool =
+                TransactionPool.start(settings, 1, StringSerializer::new, LengthInHeader::new)) {
+            pool.run(Duration.ofSeconds(60), batch -> {
+                batch.send(new ProducerRecord<>(out, "a"));
+                batch.send(new ProducerRecord<>(out, "bb"));
+            });
+        }
+
+        assertThat(lengths(out)).containsExactly(1, 2);
+    }
+
+    private List<Integer> lengths(String topic) {
+        return probe().committedRecords(topic).stream()
+                .map(record -> (int) record.headers().lastHeader("length").value()[0])
+                .toList();
+    }
+
+    /** Uses the same array for the header of each record. */
+    private static final class LengthInHeader extends StringSerializer {
+        private final byte[] length = new byte[1];
+
+        @Override
+        public byte[] serialize(String topic, Headers headers, String data) {
+            length[0] = (byte) data.length();
+            headers.add("length", length);
+            return serialize(topic, data);
+        }
     }
 }
