@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * that only one thread uses it. Keep topics in constants. If a transform creates a topic with a capturing lambda, such
  * as {@code () -> new JsonSerde<>(type)}, the processor creates new serdes for each record.
  *
+ * <p>Like Kafka Streams, a processor calls {@code deserialize(topic, headers, byte[])}, not the overload for a
+ * {@code ByteBuffer}.
+ *
  * @param <K> key type
  * @param <V> value type
  */

@@ -13,8 +13,9 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
  * Adds records to the {@link Outbox} in the current {@code @Transactional} method. Its exceptions are unchecked, so
- * Spring rolls the transaction back. The bean needs {@code kafka-txn.outbox.name}. Inject it without {@code @Lazy},
- * also into an entity listener. Thread-safe.
+ * Spring rolls the transaction back. If your method catches such an exception, the transaction can commit without the
+ * record. The bean needs {@code kafka-txn.outbox.name}. Inject it without {@code @Lazy}, also into an entity listener.
+ * Thread-safe.
  */
 public final class OutboxTemplate {
     private final Supplier<Outbox> outbox;
