@@ -50,6 +50,7 @@ final class FailedRecordTracker {
     private final Settings settings;
     private final TransformQueue transforms;
     private final WarningLimiter retryWarnings = new WarningLimiter();
+    private final WarningLimiter batchStackTraces = new WarningLimiter();
 
     /** Number of records that wait because of an outage. */
     private int stoppedByOutage;
@@ -117,6 +118,7 @@ final class FailedRecordTracker {
             lane.stop(StopReason.unexpected("the transform for " + record, error));
             return false;
         }
+        outageWaitEnded(record);
         record.failedAttempts++;
         // A deserializer that reads from elsewhere, such as a schema registry, may succeed the next time.
         boolean unreadableBytes = unreadable && Causes.find(thrown, IOException.class::isInstance) == null;
@@ -251,7 +253,8 @@ final class FailedRecordTracker {
                 lane,
                 batch.size(),
                 batch.get(0),
-                thrown.toString());
+                thrown.toString(),
+                batchStackTraces.allows(thrown.getClass()) ? thrown : null);
         batch.forEach(record -> record.alone = true);
     }
 
@@ -264,7 +267,10 @@ final class FailedRecordTracker {
         outageWaitEnded(record);
     }
 
-    /** This record no longer waits for the end of an outage: it was processed, or this member no longer owns it. */
+    /**
+     * This record no longer waits for the end of an outage: it was processed, has failed for another reason, or belongs
+     * to another member now.
+     */
     void outageWaitEnded(BufferedRecord record) {
         if (record.outageAttempts > 0) {
             record.outageAttempts = 0;

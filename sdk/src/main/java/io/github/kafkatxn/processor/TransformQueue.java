@@ -275,6 +275,10 @@ final class TransformQueue {
             long now = System.nanoTime();
             record.retryAt = now + delay.toNanos();
             block(record, outage);
+            if (!outage && orderKey(record) != record.queue) {
+                // An earlier attempt may have met an outage.
+                unblockPartition(record);
+            }
             if (outage && record.queue.route.batchTransform() != null) {
                 partition(record).batchOutage = true;
             }
@@ -356,15 +360,7 @@ final class TransformQueue {
             return;
         }
         record.holdsOthers = false;
-        Partition partition = partitions.get(record.queue);
-        if (partition != null && partition.blockedBy == record) {
-            partition.blockedBy = null;
-            if (partition.batchOutage) {
-                partition.batchOutage = false;
-                partition.older.forEach(TransformQueue::rejoinBatch);
-            }
-            signal(partition.older.size() + partition.records.size());
-        }
+        unblockPartition(record);
         Object key = orderKey(record);
         ArrayDeque<BufferedRecord> sameKey = keys.get(key);
         if (sameKey == null || sameKey.peek() != record) {
@@ -378,6 +374,18 @@ final class TransformQueue {
         } else {
             keys.remove(key);
             putBackOlder(sameKey);
+        }
+    }
+
+    private void unblockPartition(BufferedRecord record) {
+        Partition partition = partitions.get(record.queue);
+        if (partition != null && partition.blockedBy == record) {
+            partition.blockedBy = null;
+            if (partition.batchOutage) {
+                partition.batchOutage = false;
+                partition.older.forEach(TransformQueue::rejoinBatch);
+            }
+            signal(partition.older.size() + partition.records.size());
         }
     }
 

@@ -15,10 +15,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.protocol.Errors;
@@ -81,6 +83,55 @@ class FailureCauseTest extends ProcessorContract {
 
         eventually("the output")
                 .until(() -> probe().committedValues(topics.out()).size() == 1);
+    }
+
+    @Test
+    void anOutageEndsForARecordThatFailsForAnotherReason() {
+        Topics topics = topics(1);
+        append(
+                topics,
+                List.of(
+                        new ProducerRecord<>(topics.in(), "order", "order"),
+                        new ProducerRecord<>(topics.in(), "customer", "customer")));
+        AtomicInteger calls = new AtomicInteger();
+        AtomicBoolean customerExists = new AtomicBoolean();
+        AtomicBoolean outageEnded = new AtomicBoolean();
+        ProcessorListener listener = new ProcessorListener() {
+            @Override
+            public void onOutageEnded(int lane, Duration duration) {
+                outageEnded.set(true);
+            }
+        };
+
+        start(withDefaults(topics).maxAttempts(8).listener(listener).on(topics.input(), (record, outputs) -> {
+            if (record.key().equals("customer")) {
+                customerExists.set(true);
+            } else if (calls.incrementAndGet() == 1) {
+                throw new OutageException("connection reset");
+            } else if (!customerExists.get() || !outageEnded.get()) {
+                throw new IllegalStateException("unknown customer");
+            }
+        }));
+
+        awaitLagZero(topics);
+        assertThat(probe().committedValues(topics.deadLetters())).isEmpty();
+    }
+
+    @Test
+    void theLogHasTheCauseOfAFailedBatch() {
+        Topics topics = topics(1);
+        feed(topics, 0, 5);
+        try (CapturedLog log = new CapturedLog()) {
+            start(withDefaults(topics).onBatch(topics.input(), (records, outputs) -> {
+                if (records.size() > 1) {
+                    throw new IllegalStateException("lookup failed", new IllegalStateException("duplicate key"));
+                }
+            }));
+
+            awaitLagZero(topics);
+            assertThat(log.lines("Caused by: java.lang.IllegalStateException: duplicate key"))
+                    .isNotEmpty();
+        }
     }
 
     @Test
