@@ -132,8 +132,8 @@ public interface ProcessorListener {
     default void onOutageStarted(int lane, Throwable cause) {}
 
     /**
-     * No record waits for the end of the outage any more. The records were processed or have failed for another reason,
-     * their partitions were revoked, or the lane has stopped.
+     * No record waits for the end of the outage any more. They were processed, their partitions were revoked, or the
+     * lane has stopped.
      *
      * @param lane number of the lane
      * @param duration since the outage started

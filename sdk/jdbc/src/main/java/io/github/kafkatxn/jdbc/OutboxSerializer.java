@@ -30,13 +30,20 @@ final class OutboxSerializer implements AutoCloseable {
      * The serdes of a topic and their lock. Before Java 24, {@code synchronized} would pin a virtual thread while a
      * serializer waits.
      */
-    private record LockedSerdes(TopicSerdes serdes, Lock lock) {}
+    private record LockedSerdes(TopicSerdes serdes, Lock lock) {
+        int extraTopics() {
+            return Math.max(0, serdes.size() - 1);
+        }
+    }
 
     /** The serdes for each topic name. */
     private final Map<String, LockedSerdes> topics = new ConcurrentHashMap<>();
 
-    /** The number of topics with open serdes. An application may create a new {@link Topic} for each record. */
-    private final AtomicInteger open = new AtomicInteger();
+    /**
+     * The number of open topics beyond the first of each name. An application may create a {@link Topic} for each
+     * record.
+     */
+    private final AtomicInteger extraTopics = new AtomicInteger();
 
     OutboxSerializer(Map<String, Object> properties) {
         this.properties = properties;
@@ -53,11 +60,11 @@ final class OutboxSerializer implements AutoCloseable {
         byte[] encoded;
         LockedSerdes sameName = topics.computeIfAbsent(
                 name, absent -> new LockedSerdes(new TopicSerdes(properties, Map.of()), new ReentrantLock()));
-        if (open.get() >= TopicSerdes.MAX_TOPICS) {
-            closeIdleSerdes();
+        if (extraTopics.get() >= TopicSerdes.MAX_TOPICS) {
+            closeUnlockedSerdes();
         }
         sameName.lock().lock();
-        int before = sameName.serdes().size();
+        int before = sameName.extraTopics();
         try {
             TopicSerdes.OfTopic<K, V> serdes =
                     ContextClassLoader.with(classLoader, () -> sameName.serdes().of(topic));
@@ -67,7 +74,7 @@ final class OutboxSerializer implements AutoCloseable {
             encoded = RecordCodec.encode(
                     new ProducerRecord<>(name, record.partition(), record.timestamp(), key, value, headers));
         } finally {
-            open.addAndGet(sameName.serdes().size() - before);
+            extraTopics.addAndGet(sameName.extraTopics() - before);
             sameName.lock().unlock();
         }
         int size = encoded.length + BATCH_OVERHEAD;
@@ -80,16 +87,16 @@ final class OutboxSerializer implements AutoCloseable {
 
     @Override
     public void close() {
-        closeIdleSerdes();
+        closeUnlockedSerdes();
     }
 
-    private void closeIdleSerdes() {
+    private void closeUnlockedSerdes() {
         for (LockedSerdes sameName : topics.values()) {
             // A serializer may wait for a schema registry. Outbox.close() must not wait for it, or close it during a
             // call.
             if (sameName.lock().tryLock()) {
                 try {
-                    open.addAndGet(-sameName.serdes().size());
+                    extraTopics.addAndGet(-sameName.extraTopics());
                     sameName.serdes().close();
                 } finally {
                     sameName.lock().unlock();
