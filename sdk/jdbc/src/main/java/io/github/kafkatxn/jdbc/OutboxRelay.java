@@ -338,7 +338,8 @@ final class OutboxRelay {
     void close() {
         closedAt = System.nanoTime();
         closed.countDown();
-        // An interrupt must not end the wait, because the rows of a job would then wait for its next start.
+        // An interrupt must not end the wait, because the rows of a short-lived application would then wait for its
+        // next start.
         new Deadline(closedAt, CLOSE_TIMEOUT).join(thread);
         TransactionalProducer<byte[], byte[]> current = producer;
         if (thread.isAlive()) {

@@ -126,18 +126,17 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         } catch (SQLException | RuntimeException e) {
             throw classify(e);
         }
-        if (commitRunsCode) {
-            requireCommitted(newPosition);
-        }
         transaction
                 .failureAfterCommit()
                 .ifPresent(failure -> LOG.warn(
-                        "A callback has failed after the database commit of {}-{} at offset {}. The record is applied; the"
-                                + " callback is not repeated",
+                        "A callback has failed after the database commit of {}-{} at offset {}. The callback is not repeated",
                         rows.topic(),
                         rows.partition(),
                         newPosition - 1,
                         failure));
+        if (commitRunsCode) {
+            requireCommitted(newPosition);
+        }
     }
 
     /**

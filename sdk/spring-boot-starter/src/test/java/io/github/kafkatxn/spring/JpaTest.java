@@ -4,6 +4,7 @@ import static io.github.kafkatxn.spring.TestApplications.ORDERS;
 import static io.github.kafkatxn.spring.TestApplications.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
@@ -27,6 +28,7 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -175,6 +177,32 @@ class JpaTest {
                     .contains(
                             "A callback has failed after the database commit of orders-0 at offset 0",
                             "no mail server");
+        });
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aFailedCallbackIsLoggedEvenIfTheCheckOfTheCommitFails(ReferenceCluster kafka, CapturedOutput log) {
+        application(kafka).run(context -> {
+            kafka.produce("orders", null, "1");
+            TransactionSynchronization callback = new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                    context.getBean(JdbcTemplate.class).execute("DROP TABLE kafka_txn_positions");
+                    throw new IllegalStateException("no mail server");
+                }
+            };
+            JdbcTransform.Handler<String, String> handler =
+                    (connection, order, outputs) -> TransactionSynchronizationManager.registerSynchronization(callback);
+
+            try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
+                    .on(ORDERS, JdbcTransform.of(context.getBean(Database.class), handler))
+                    .build()) {
+                processor.start();
+
+                await().atMost(Duration.ofSeconds(60))
+                        .untilAsserted(() -> assertThat(log).contains("no mail server"));
+            }
         });
     }
 
