@@ -306,7 +306,9 @@ public final class Transaction<K, V> {
     /** Another thread or a callback has tried to add something. Without it, the transaction would be incomplete. */
     private void failIfOpen(TxnError refused) {
         if (core.isCurrent(this) && core.state() == ProducerState.IN_TRANSACTION) {
-            fail(refused);
+            fail(ErrorBuilder.from(refused)
+                    .nextStep("abort the transaction, and " + refused.nextStep())
+                    .build());
         }
     }
 

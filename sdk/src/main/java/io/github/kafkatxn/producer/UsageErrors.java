@@ -12,6 +12,9 @@ final class UsageErrors {
     private static final String NEW_PRODUCER = "create a producer with the same transactional.id, and continue at the"
             + " committed offsets (without one, seek to the first record that you have read).";
 
+    private static final String OWNER_ONLY =
+            "change the code so that only the thread that began the transaction makes this call.";
+
     private UsageErrors() {}
 
     /**
@@ -30,15 +33,12 @@ final class UsageErrors {
                 Action.STOP,
                 "thread " + Thread.currentThread().getName() + " does not own this transaction, thread "
                         + owner.getName() + " does.",
-                "make this call on the thread that began the transaction.");
+                OWNER_ONLY);
     }
 
     static TxnError ended(Operation operation) {
         return refused(
-                operation,
-                Action.STOP,
-                "this transaction has ended.",
-                "use the transaction that the latest beginTransaction() returned.");
+                operation, Action.STOP, "this transaction has ended.", "use a later transaction, or begin a new one.");
     }
 
     static TxnError fromCallback(Operation operation) {
@@ -46,7 +46,7 @@ final class UsageErrors {
                 operation,
                 Action.STOP,
                 "called from a send callback, which can block the I/O thread of the producer.",
-                "make this call on the thread that began the transaction.");
+                OWNER_ONLY);
     }
 
     /**

@@ -26,7 +26,8 @@ final class ErrorText {
             text.append(" The transaction may be committed.");
         }
         if (action == Action.RECREATE && cause instanceof ProducerFencedException) {
-            text.append(" If this happens often, look for another running producer with the same transactional.id.");
+            text.append(
+                    " If the producer is fenced often, look for another running producer with the same transactional.id.");
         }
         return text.toString();
     }

@@ -70,7 +70,7 @@ class IncompleteTransactionsTest extends ProducerContract {
         CompletableFuture.runAsync(() -> transaction.sendOffsetsToTransaction(offsets, groupMetadata("bank", -1, "")))
                 .join();
 
-        assertThat(error(transaction.commit()).message()).contains("does not own");
+        assertThat(error(transaction.commit()).message()).contains("does not own", "Next: abort the transaction");
         transaction.abort().orElseThrow();
         assertThat(probe().committedValues(out)).isEmpty();
     }

@@ -57,13 +57,17 @@ public record Deadline(long startNanos, Duration limit) {
         return Duration.ofNanos(Math.max(0, nanoTime() - System.nanoTime()));
     }
 
-    /** Waits until a thread has ended or the deadline has passed. An interrupt only sets the flag. */
+    /**
+     * Waits until a thread has ended or the deadline has passed. An interrupt does not end the wait; this method
+     * restores the interrupt flag.
+     */
     public void join(Thread thread) {
         awaitUninterruptibly(() -> !thread.isAlive(), nanos -> TimeUnit.NANOSECONDS.timedJoin(thread, nanos));
     }
 
     /**
-     * Waits until a condition is true or the deadline has passed. An interrupt only sets the flag.
+     * Waits until a condition is true or the deadline has passed. An interrupt does not end the wait; this method
+     * restores the interrupt flag.
      *
      * @param monitor the caller holds it; other threads notify it when the condition changes
      */
