@@ -208,6 +208,7 @@ final class DatabaseBatch<K, V> {
         if (!unavailable || suspects.size() == 1) {
             suspects.forEach(record -> record.alone = true);
             if (suspects.stream().anyMatch(record -> record != first)) {
+                lane.failures.sharedTransactionFailed(suspects, thrown);
                 lane.transforms.putBack(records);
                 return;
             }

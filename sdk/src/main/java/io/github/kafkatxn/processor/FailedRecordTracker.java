@@ -118,7 +118,7 @@ final class FailedRecordTracker {
             lane.stop(StopReason.unexpected("the transform for " + record, error));
             return false;
         }
-        outageWaitEnded(record);
+        // The outage of the record continues, because an unavailable system often causes unknown exceptions, too.
         record.failedAttempts++;
         // A deserializer that reads from elsewhere, such as a schema registry, may succeed the next time.
         boolean unreadableBytes = unreadable && Causes.find(thrown, IOException.class::isInstance) == null;
@@ -258,6 +258,19 @@ final class FailedRecordTracker {
         batch.forEach(record -> record.alone = true);
     }
 
+    /**
+     * Logs why a database transaction of several records was rolled back. This failure does not count as an attempt.
+     */
+    void sharedTransactionFailed(List<BufferedRecord> suspects, Throwable thrown) {
+        String message = "{}: {} has failed; rolling back a database transaction of several records, and trying again";
+        Object what = suspects.size() == 1 ? suspects.get(0) : "the commit up to " + suspects.get(suspects.size() - 1);
+        if (thrown instanceof TransformTimeoutException && retryWarnings.allows(message)) {
+            LOG.warn(message, lane, what, thrown);
+        } else {
+            LOG.debug(message, lane, what, thrown);
+        }
+    }
+
     /** The transform has returned normally. */
     void succeeded(BufferedRecord record) {
         if (!skipLongWait || longWaitDidNotHelp) {
@@ -267,10 +280,7 @@ final class FailedRecordTracker {
         outageWaitEnded(record);
     }
 
-    /**
-     * This record no longer waits for the end of an outage: it was processed, has failed for another reason, or belongs
-     * to another member now.
-     */
+    /** This record no longer waits for the end of an outage: it was processed, or this member no longer owns it. */
     void outageWaitEnded(BufferedRecord record) {
         if (record.outageAttempts > 0) {
             record.outageAttempts = 0;

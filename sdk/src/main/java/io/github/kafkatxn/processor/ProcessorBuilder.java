@@ -246,7 +246,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * Number of failed attempts after which a record becomes a dead letter, default 3. Three attempts wait at most 310
      * ms in total. With more attempts, the wait between two of them grows to 1 s. Failures of the Kafka cluster,
      * outages of other systems and failures of a whole batch do not count, so the processor can call the transform more
-     * often.
+     * often. With a {@link DatabaseTransform}, the records of one database transaction are such a batch.
      *
      * @param attempts at least 1
      * @return this
@@ -281,8 +281,9 @@ public final class ProcessorBuilder<P extends Processor> {
     /**
      * The processor stops if a record waits longer than this for the end of an outage, or if a lane cannot start or
      * commit for this time because of the Kafka cluster. A running processor with nothing to commit waits for the
-     * brokers without a limit. The default is one year. In a consumer group, {@code resume()} restarts this time for
-     * each waiting record. So does a rebalance that revokes its partition.
+     * brokers without a limit. The wait of a record begins at its first outage, and other failures do not restart it.
+     * The default is one year. In a consumer group, {@code resume()} restarts this time for each waiting record. So
+     * does a rebalance that revokes its partition.
      *
      * @param time from 1 ms to 100,000 days
      * @return this

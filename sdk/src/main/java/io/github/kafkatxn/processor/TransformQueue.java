@@ -276,7 +276,7 @@ final class TransformQueue {
             record.retryAt = now + delay.toNanos();
             block(record, outage);
             if (!outage && orderKey(record) != record.queue) {
-                // An earlier attempt may have met an outage.
+                // An outage in an earlier attempt may have blocked the partition.
                 unblockPartition(record);
             }
             if (outage && record.queue.route.batchTransform() != null) {

@@ -86,7 +86,7 @@ class FailureCauseTest extends ProcessorContract {
     }
 
     @Test
-    void anOutageEndsForARecordThatFailsForAnotherReason() {
+    void aRecordThatFailsAfterAnOutageNoLongerBlocksOtherKeys() {
         Topics topics = topics(1);
         append(
                 topics,
@@ -95,26 +95,42 @@ class FailureCauseTest extends ProcessorContract {
                         new ProducerRecord<>(topics.in(), "customer", "customer")));
         AtomicInteger calls = new AtomicInteger();
         AtomicBoolean customerExists = new AtomicBoolean();
-        AtomicBoolean outageEnded = new AtomicBoolean();
-        ProcessorListener listener = new ProcessorListener() {
-            @Override
-            public void onOutageEnded(int lane, Duration duration) {
-                outageEnded.set(true);
-            }
-        };
 
-        start(withDefaults(topics).maxAttempts(8).listener(listener).on(topics.input(), (record, outputs) -> {
+        start(withDefaults(topics).maxAttempts(8).on(topics.input(), (record, outputs) -> {
             if (record.key().equals("customer")) {
                 customerExists.set(true);
             } else if (calls.incrementAndGet() == 1) {
                 throw new OutageException("connection reset");
-            } else if (!customerExists.get() || !outageEnded.get()) {
+            } else if (!customerExists.get()) {
                 throw new IllegalStateException("unknown customer");
             }
         }));
 
         awaitLagZero(topics);
         assertThat(probe().committedValues(topics.deadLetters())).isEmpty();
+    }
+
+    /** A service that is down often returns different errors, and only some of them are known as outages. */
+    @Test
+    void otherFailuresDuringAnOutageDoNotRestartGiveUpAfter() {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+        AtomicInteger calls = new AtomicInteger();
+
+        Processor processor = start(withDefaults(topics)
+                .maxAttempts(20)
+                .giveUpAfter(Duration.ofSeconds(5))
+                .on(topics.input(), (record, outputs) -> {
+                    throw calls.incrementAndGet() % 2 == 0
+                            ? new IllegalStateException("HTTP 500")
+                            : new OutageException("HTTP 503");
+                }));
+
+        eventually("the stop").until(() -> {
+            assertThat(probe().committedValues(topics.deadLetters())).isEmpty();
+            return processor.stopReason().isPresent();
+        });
+        assertThat(processor.stopReason()).asString().contains("HTTP 503");
     }
 
     @Test

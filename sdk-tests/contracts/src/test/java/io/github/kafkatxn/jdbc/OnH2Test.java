@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -184,6 +185,24 @@ class OnH2Test extends DatabaseContract {
             shop.assertPaid("good", "last");
             assertThat(shop.valuesUntil(shop.deadLetters, "invalid")).containsExactly("invalid");
             assertThat(log.lines("First failure")).isNotEmpty().allMatch(line -> line.contains("not a number"));
+        }
+    }
+
+    @Test
+    void theTimeoutOfALaterRecordInATransactionIsLogged() throws Exception {
+        AtomicInteger calls = new AtomicInteger();
+        shop.order("first", "slow");
+        try (CapturedLog log = new CapturedLog()) {
+            shop.start(shop.processor(shop.database, (connection, order, outputs) -> {
+                        if (order.value().equals("slow") && calls.incrementAndGet() == 1) {
+                            new Semaphore(0).acquire();
+                        }
+                        shop.pay(connection, order, outputs);
+                    })
+                    .transformTimeout(Duration.ofSeconds(3)));
+
+            shop.assertPaid("first", "slow");
+            assertThat(log.lines("offset 1 has failed")).isNotEmpty();
         }
     }
 
