@@ -80,8 +80,9 @@ public final class Database {
     private void warnIfH2WritesLate() {
         try {
             if (inTransaction(Sql::delaysWritesToH2File)) {
-                LOG.warn("H2 writes its file only some time after a commit, so a crash can lose or double records."
-                        + " Use a URL like jdbc:h2:async:./db/shop;WRITE_DELAY=0;DB_CLOSE_ON_EXIT=FALSE");
+                LOG.warn(
+                        "H2 writes its file only some time after a commit, so a crash can lose or double records."
+                                + " Use H2 only for development and tests, with a URL like jdbc:h2:async:./db/shop;WRITE_DELAY=0;DB_CLOSE_ON_EXIT=FALSE");
             }
         } catch (SQLException e) {
             LOG.debug("Could not read the setting WRITE_DELAY of H2", e);
