@@ -1,8 +1,10 @@
 package io.github.kafkatxn.processor;
 
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -26,7 +28,9 @@ final class DatabasePartitions {
     private final Map<PartitionQueue, DatabasePartition> partitions = new ConcurrentHashMap<>();
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile @Nullable Thread cleaner;
-    private boolean failing;
+
+    /** The topics whose last cleanup has failed. Only the cleaner uses this. */
+    private Set<String> failingTopics = Set.of();
 
     DatabasePartitions(Lane lane) {
         this.lane = lane;
@@ -78,17 +82,29 @@ final class DatabasePartitions {
     private void clean() {
         List<DatabasePartition> all = List.copyOf(partitions.values());
         partitions.keySet().removeIf(queue -> queue.lost);
+        Set<String> failed = new HashSet<>();
+        for (DatabasePartition partition : all) {
+            // Each topic can have its own database. After a failure, the other partitions would wait for the same
+            // timeout.
+            if (!failed.contains(partition.id.topic()) && !clean(partition)) {
+                failed.add(partition.id.topic());
+            }
+        }
+        failingTopics = failed;
+    }
+
+    private boolean clean(DatabasePartition partition) {
         try {
-            all.forEach(DatabasePartition::deleteCommittedOutputs);
-            failing = false;
+            partition.deleteCommittedOutputs();
+            return true;
         } catch (RuntimeException e) {
-            if (!failing) {
+            if (!failingTopics.contains(partition.id.topic())) {
                 LOG.warn(
                         "{}: could not delete committed outputs from the database; trying again later: {}",
                         lane,
                         e.getMessage());
             }
-            failing = true;
+            return false;
         }
     }
 

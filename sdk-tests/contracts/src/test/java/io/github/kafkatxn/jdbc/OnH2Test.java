@@ -35,6 +35,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TopicDescription;
@@ -203,6 +205,32 @@ class OnH2Test extends DatabaseContract {
 
             shop.assertPaid("first", "slow");
             assertThat(log.lines("offset 1 has failed")).isNotEmpty();
+        }
+    }
+
+    @Test
+    void aDatabaseThatFailsDoesNotStopTheCleanupOfAnotherOne(ReferenceCluster kafka) throws Exception {
+        try (Shop other = new Shop(kafka.bootstrapServers(), "jdbc:h2:mem:other;DB_CLOSE_DELAY=-1")) {
+            AtomicReference<Shop> failing = new AtomicReference<>();
+            Function<Shop, Database> failsIfCleanedFirst =
+                    each -> each.database(ObservedDataSource.of(each.pool, step -> {
+                        if (Thread.currentThread().getName().startsWith("kafka-txn-cleaner")
+                                && failing.updateAndGet(first -> first == null ? each : first) == each) {
+                            throw new SQLException("the database is unavailable", "08001");
+                        }
+                    }));
+            shop.order("a");
+            other.order("b");
+
+            Processor processor = shop.start(shop.processor(failsIfCleanedFirst.apply(shop), shop::pay)
+                    .on(other.orders, JdbcTransform.of(failsIfCleanedFirst.apply(other), other::pay)));
+
+            Shop.await(() -> failing.get() != null
+                    && kafka.records(shop.payments.name()).size()
+                                    + kafka.records(other.payments.name()).size()
+                            == 2);
+            (failing.get() == shop ? other : shop).awaitEmpty("outputs");
+            processor.close();
         }
     }
 
