@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor;
 
 import java.util.Comparator;
 import java.util.PriorityQueue;
+import java.util.stream.Stream;
 
 /**
  * Contains the failed records of a lane until their next attempt. A retry that is due precedes other records, but slow
@@ -96,9 +97,9 @@ final class RetryQueue {
 
     /** Starts the time again that each record may wait for the end of an outage. */
     void restartWaits(long now) {
-        for (BufferedRecord record : early.records) {
+        Stream.concat(early.records.stream(), late.records.stream()).forEach(record -> {
             record.waitingSince = now;
             record.waitingForTopicSince = now;
-        }
+        });
     }
 }

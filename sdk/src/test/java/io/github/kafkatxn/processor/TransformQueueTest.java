@@ -61,6 +61,19 @@ class TransformQueueTest {
         assertThat(waiting.waitingSince != anHourAgo).isEqualTo(paused);
     }
 
+    @Test
+    void resumingAlsoStartsTheWaitOfARecordWithManyOtherFailuresAgain() {
+        BufferedRecord waiting = record(0);
+        waiting.waitingSince = anHourAgo;
+        waiting.failedAttempts = 5;
+        transforms.retryLater(waiting, Duration.ZERO, false);
+
+        transforms.setPaused(true);
+        transforms.setPaused(false);
+
+        assertThat(waiting.waitingSince).isNotEqualTo(anHourAgo);
+    }
+
     private BufferedRecord record(int partition) {
         PartitionQueue queue = new PartitionQueue(new TopicPartition("in", partition), settings.route("in"));
         return new BufferedRecord(queue, new ConsumerRecord<>("in", partition, 0, new byte[0], new byte[0]));
