@@ -6,12 +6,14 @@ import io.github.kafkatxn.internal.serde.TopicSerdes.SerdeException;
 import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
 import io.github.kafkatxn.processor.OutputTopics.NoAnswerException;
 import io.github.kafkatxn.processor.StopReason.Kind;
+import io.github.kafkatxn.processor.TransformWorker.WrappedThrowable;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -86,6 +88,9 @@ final class FailedRecordTracker {
      *     processor stops
      */
     boolean failed(BufferedRecord record, Throwable thrown, boolean unreadable) {
+        if (thrown instanceof WrappedThrowable) {
+            return failed(record, Objects.requireNonNull(thrown.getCause()), unreadable);
+        }
         if (lane.isStopping()) {
             // The application may have closed what the transform needs, for example its connection pool. After the next
             // start, the record is processed again.
@@ -118,7 +123,8 @@ final class FailedRecordTracker {
             lane.stop(StopReason.unexpected("the transform for " + record, error));
             return false;
         }
-        // The outage of the record continues, because an unavailable system often causes unknown exceptions, too.
+        // This must not restart giveUpAfter: an unavailable system also causes exceptions that are not known as
+        // outages.
         record.failedAttempts++;
         // A deserializer that reads from elsewhere, such as a schema registry, may succeed the next time.
         boolean unreadableBytes = unreadable && Causes.find(thrown, IOException.class::isInstance) == null;
@@ -262,8 +268,11 @@ final class FailedRecordTracker {
      * Logs why a database transaction of several records was rolled back. This failure does not count as an attempt.
      */
     void sharedTransactionFailed(List<BufferedRecord> suspects, Throwable thrown) {
-        String message = "{}: {} has failed; rolling back a database transaction of several records, and trying again";
-        Object what = suspects.size() == 1 ? suspects.get(0) : "the commit up to " + suspects.get(suspects.size() - 1);
+        String message =
+                "{}: {} has failed; the processor rolls back a database transaction of several records, and tries again";
+        Object what = suspects.size() == 1
+                ? "the transform for " + suspects.get(0)
+                : "the commit up to " + suspects.get(suspects.size() - 1);
         if (thrown instanceof TransformTimeoutException && retryWarnings.allows(message)) {
             LOG.warn(message, lane, what, thrown);
         } else {

@@ -57,6 +57,15 @@ final class TransformWorker {
      */
     record Attempt(CollectedOutputs outputs, @Nullable Exception failure, boolean unreadable, boolean needed) {}
 
+    /** Wraps a {@link Throwable} that is neither an exception nor an error. Code in Kotlin or Scala can throw one. */
+    static final class WrappedThrowable extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        WrappedThrowable(Throwable cause) {
+            super(cause);
+        }
+    }
+
     final Lane lane;
     private final TransformQueue transforms;
     private final CommitQueue commits;
@@ -225,12 +234,12 @@ final class TransformWorker {
         return new Attempt(outputs, thrown, unreadable, end != State.NOT_NEEDED);
     }
 
-    /** Rethrows an {@link Error}. Wraps a plain {@link Throwable}, which code in Kotlin or Scala can throw. */
+    /** Rethrows an {@link Error}. */
     private static Exception asException(Throwable thrown) {
         if (thrown instanceof Error error) {
             throw error;
         }
-        return thrown instanceof Exception exception ? exception : new Exception(thrown);
+        return thrown instanceof Exception exception ? exception : new WrappedThrowable(thrown);
     }
 
     /**

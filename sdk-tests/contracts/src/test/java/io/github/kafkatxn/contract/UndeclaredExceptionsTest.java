@@ -101,6 +101,11 @@ class UndeclaredExceptionsTest extends ProcessorContract {
             return probe().lag(topics.group(), topics.in()) == 0;
         });
         assertThat(probe().committedValues(topics.deadLetters())).containsExactly("0:0000", "0:0002");
+        assertThat(probe().committedRecords(topics.deadLetters()))
+                .extracting(letter -> letter.headers()
+                        .lastHeader("kafkatxn.dead-letter.exception")
+                        .value())
+                .allSatisfy(name -> assertThat(name).asString().isEqualTo("java.lang.Throwable"));
         assertThat(probe().committedValues(topics.out())).hasSize(3);
     }
 
