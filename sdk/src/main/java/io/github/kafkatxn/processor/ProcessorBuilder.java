@@ -195,8 +195,8 @@ public final class ProcessorBuilder<P extends Processor> {
      * creates daemon threads.
      *
      * <p>An application server interrupts the threads of its factory when it shuts down. So if a transform returns with
-     * the interrupt flag set, the processor discards the outputs and calls the transform again. It does this at most
-     * once for each record.
+     * the interrupt flag set, the processor discards the outputs and calls the transform again. The processor accepts
+     * the outputs of a later call, even if the flag is set again.
      *
      * @param factory must be thread-safe, and must return a new thread for each call
      * @return this
@@ -246,7 +246,8 @@ public final class ProcessorBuilder<P extends Processor> {
      * Number of failed attempts after which a record becomes a dead letter, default 3. Three attempts wait at most 310
      * ms in total. With more attempts, the wait between two of them grows to 1 s. Failures of the Kafka cluster,
      * outages of other systems and failures of a whole batch do not count, so the processor can call the transform more
-     * often. With a {@link DatabaseTransform}, the records of one database transaction are such a batch.
+     * often. With a {@link DatabaseTransform}, a failure counts only if the record is the first of its database
+     * transaction. Any other failed record begins a new transaction.
      *
      * @param attempts at least 1
      * @return this

@@ -19,6 +19,7 @@ import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.admin.TransactionState;
+import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
@@ -103,6 +104,9 @@ final class InitDiagnosis {
         String ofCoordinator = "coordinator of " + settings.transactionalId() + ": " + coordinator.description();
         String reachable = timedOut && coordinator.found()
                 ? " If the coordinator does not answer, check its address (advertised.listeners of the brokers)."
+                        + " If it needs longer than request.timeout.ms="
+                        + settings.properties().get(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
+                        + ", increase that property."
                 : "";
         if (nodes != null && !nodes.isEmpty()) {
             return new InitDiagnosis(

@@ -38,7 +38,10 @@ final class UsageErrors {
 
     static TxnError ended(Operation operation) {
         return refused(
-                operation, Action.STOP, "this transaction has ended.", "use a later transaction, or begin a new one.");
+                operation,
+                Action.STOP,
+                "this transaction has ended.",
+                "use the open transaction, or call beginTransaction().");
     }
 
     static TxnError fromCallback(Operation operation) {

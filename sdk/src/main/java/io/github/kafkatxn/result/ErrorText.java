@@ -117,7 +117,7 @@ final class ErrorText {
                     .append(WITHOUT_OFFSET)
                     .append('.');
         } else if (recordLevel) {
-            text.append("abort, and change ").append(change);
+            text.append("abort the transaction, and change ").append(change);
             text.append(" before trying again; write a dead letter only if the record itself is invalid.");
         } else {
             boolean nothingToEnd = operation == Operation.INIT

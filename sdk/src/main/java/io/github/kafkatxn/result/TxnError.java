@@ -10,7 +10,7 @@ import org.apache.kafka.common.TopicPartition;
  *
  * @param operation the call or step that failed
  * @param category the category of KIP-1050
- * @param action the next step of the caller
+ * @param action what the caller must do next
  * @param cause the exception of the Kafka client or of the application. If a client cannot be created, the cause is
  *     usually an {@code InvalidConfigurationException} that wraps the client's exception. If a later abort fails, its
  *     exception is added to the cause as a suppressed exception

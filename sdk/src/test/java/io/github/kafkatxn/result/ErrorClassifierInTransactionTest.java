@@ -94,7 +94,7 @@ class ErrorClassifierInTransactionTest {
                 row(SEND, Errors.MESSAGE_TOO_LARGE, USABLE, INVALID_CONFIGURATION, STOP)
                         .recordLevel("max.request.size"),
                 row(SEND, new SerializationException("no"), USABLE, INVALID_CONFIGURATION, STOP)
-                        .recordLevel("abort, and change the serializer"),
+                        .recordLevel("abort the transaction, and change the serializer"),
                 row(SEND, Errors.INVALID_RECORD, USABLE, INVALID_CONFIGURATION, STOP)
                         .recordLevel("cleanup.policy"),
                 row(SEND, invalidNeighbour(), USABLE, INVALID_CONFIGURATION, STOP)

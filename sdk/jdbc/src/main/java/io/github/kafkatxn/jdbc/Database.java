@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The database of the application, and the names of the tables that this library keeps in it. Supports PostgreSQL,
- * MySQL, MariaDB and H2. Immutable; the application closes its {@link DataSource}.
+ * MySQL and MariaDB, and H2 for development and tests. Immutable; the application closes its {@link DataSource}.
  */
 public final class Database {
     private static final Logger LOG = LoggerFactory.getLogger(Database.class);

@@ -40,8 +40,8 @@ final class OutboxSerializer implements AutoCloseable {
     private final Map<String, LockedSerdes> topics = new ConcurrentHashMap<>();
 
     /**
-     * The number of open topics beyond the first of each name. An application may create a {@link Topic} for each
-     * record.
+     * The number of {@link Topic} objects with open serdes, without the first of each name. An application may create a
+     * {@link Topic} for each record.
      */
     private final AtomicInteger extraTopics = new AtomicInteger();
 
