@@ -69,7 +69,10 @@ final class BufferedRecord {
     /** How often a database transform has rejected the record while its connection was broken. */
     int rejections;
 
-    /** Number of failed attempts that an outage has caused. Other failures do not reset it. */
+    /**
+     * Number of failed attempts that an outage has caused. Other failures do not reset it, because an unavailable
+     * system also causes exceptions that are not known as outages.
+     */
     int outageAttempts;
 
     /** Time of the first attempt that failed because of the current outage, in {@link System#nanoTime()}. */

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -82,15 +81,13 @@ final class FailedRecordTracker {
      * Handles a failed transform, or an output that a broker has rejected.
      *
      * @param record the input
-     * @param thrown the exception
+     * @param failure the exception
      * @param unreadable whether the record could not be deserialized
      * @return true if the record has a dead letter as its output now; false if it waits for another attempt, or the
      *     processor stops
      */
-    boolean failed(BufferedRecord record, Throwable thrown, boolean unreadable) {
-        if (thrown instanceof WrappedThrowable) {
-            return failed(record, Objects.requireNonNull(thrown.getCause()), unreadable);
-        }
+    boolean failed(BufferedRecord record, Throwable failure, boolean unreadable) {
+        Throwable thrown = WrappedThrowable.unwrap(failure);
         if (lane.isStopping()) {
             // The application may have closed what the transform needs, for example its connection pool. After the next
             // start, the record is processed again.
@@ -123,8 +120,6 @@ final class FailedRecordTracker {
             lane.stop(StopReason.unexpected("the transform for " + record, error));
             return false;
         }
-        // This must not restart giveUpAfter: an unavailable system also causes exceptions that are not known as
-        // outages.
         record.failedAttempts++;
         // A deserializer that reads from elsewhere, such as a schema registry, may succeed the next time.
         boolean unreadableBytes = unreadable && Causes.find(thrown, IOException.class::isInstance) == null;
@@ -253,7 +248,8 @@ final class FailedRecordTracker {
     }
 
     /** Marks the records of a failed batch, so that the lane retries them one by one. */
-    void batchFailed(List<BufferedRecord> batch, Throwable thrown) {
+    void batchFailed(List<BufferedRecord> batch, Throwable failure) {
+        Throwable thrown = WrappedThrowable.unwrap(failure);
         LOG.warn(
                 "{}: could not process a batch of {} records that starts at {}; trying them one by one. Reason: {}",
                 lane,
@@ -368,9 +364,9 @@ final class FailedRecordTracker {
             record.missingTopic = missing.topic;
             record.waitingForTopicSince = now;
         }
-        boolean givesUp = Duration.ofNanos(now - record.waitingSince).compareTo(settings.giveUpAfter) > 0;
+        boolean givesUp = transforms.waitedSince(record.waitingSince).compareTo(settings.giveUpAfter) > 0;
         if (missingTopic
-                && (givesUp || ClusterCheck.isTooLate(Duration.ofNanos(now - record.waitingForTopicSince), settings))) {
+                && (givesUp || ClusterCheck.isTooLate(transforms.waitedSince(record.waitingForTopicSince), settings))) {
             lane.stop(StopReason.of(Kind.CONFIGURATION, cause.getMessage() + ". Input: " + record + "."));
             return;
         }

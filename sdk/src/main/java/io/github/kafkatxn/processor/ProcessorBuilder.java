@@ -247,7 +247,8 @@ public final class ProcessorBuilder<P extends Processor> {
      * ms in total. With more attempts, the wait between two of them grows to 1 s. Failures of the Kafka cluster,
      * outages of other systems and failures of a whole batch do not count, so the processor can call the transform more
      * often. With a {@link DatabaseTransform}, a failure counts only if the record is the first of its database
-     * transaction. Any other failed record begins a new transaction.
+     * transaction. If a later record fails, the processor rolls the database transaction back. It then retries that
+     * record as the first record of a new database transaction.
      *
      * @param attempts at least 1
      * @return this

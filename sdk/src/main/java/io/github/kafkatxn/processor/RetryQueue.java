@@ -2,7 +2,6 @@ package io.github.kafkatxn.processor;
 
 import java.util.Comparator;
 import java.util.PriorityQueue;
-import java.util.stream.Stream;
 
 /**
  * Contains the failed records of a lane until their next attempt. A retry that is due precedes other records, but slow
@@ -93,13 +92,5 @@ final class RetryQueue {
 
     int size() {
         return early.records.size() + late.records.size();
-    }
-
-    /** Starts the time again that each record may wait for the end of an outage. */
-    void restartWaits(long now) {
-        Stream.concat(early.records.stream(), late.records.stream()).forEach(record -> {
-            record.waitingSince = now;
-            record.waitingForTopicSince = now;
-        });
     }
 }

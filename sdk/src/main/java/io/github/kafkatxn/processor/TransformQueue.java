@@ -91,6 +91,9 @@ final class TransformQueue {
 
     private volatile boolean paused;
 
+    /** The end of the last pause, or null; in {@link System#nanoTime()}. */
+    private volatile @Nullable Long resumedAt;
+
     private boolean closed;
 
     TransformQueue(Settings settings, CommitQueue commits) {
@@ -318,8 +321,7 @@ final class TransformQueue {
         lock.lock();
         try {
             if (this.paused && !paused) {
-                // Otherwise the pause would count for giveUpAfter.
-                retries.restartWaits(System.nanoTime());
+                resumedAt = System.nanoTime();
             }
             this.paused = paused;
             work.signalAll();
@@ -327,6 +329,12 @@ final class TransformQueue {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** {@return the time since a wait has begun, or since the end of the last pause if that is shorter} */
+    Duration waitedSince(long start) {
+        Long resumed = resumedAt;
+        return Duration.ofNanos(System.nanoTime() - (resumed != null && resumed - start > 0 ? resumed : start));
     }
 
     /** Ends the waits of all workers. */

@@ -64,6 +64,10 @@ final class TransformWorker {
         WrappedThrowable(Throwable cause) {
             super(cause);
         }
+
+        static Throwable unwrap(Throwable thrown) {
+            return thrown instanceof WrappedThrowable ? Objects.requireNonNull(thrown.getCause()) : thrown;
+        }
     }
 
     final Lane lane;

@@ -104,7 +104,7 @@ final class InitDiagnosis {
         String ofCoordinator = "coordinator of " + settings.transactionalId() + ": " + coordinator.description();
         String reachable = timedOut && coordinator.found()
                 ? " If the coordinator does not answer, check its address (advertised.listeners of the brokers)."
-                        + " If it needs longer than request.timeout.ms="
+                        + " If the coordinator needs longer than request.timeout.ms="
                         + settings.properties().get(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
                         + ", increase that property."
                 : "";

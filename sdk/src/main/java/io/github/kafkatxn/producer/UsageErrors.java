@@ -10,10 +10,7 @@ import java.util.Map;
 /** Errors of calls that are rejected before a request is sent. */
 final class UsageErrors {
     private static final String NEW_PRODUCER = "create a producer with the same transactional.id, and continue at the"
-            + " committed offsets (without one, seek to the first record that you have read).";
-
-    private static final String OWNER_ONLY =
-            "change the code so that only the thread that began the transaction makes this call.";
+            + " committed offsets (if a partition has none, seek to the first record that you have read).";
 
     private UsageErrors() {}
 
@@ -33,7 +30,7 @@ final class UsageErrors {
                 Action.STOP,
                 "thread " + Thread.currentThread().getName() + " does not own this transaction, thread "
                         + owner.getName() + " does.",
-                OWNER_ONLY);
+                "change the code so that only the thread that began the transaction makes this call.");
     }
 
     static TxnError ended(Operation operation) {
@@ -49,7 +46,7 @@ final class UsageErrors {
                 operation,
                 Action.STOP,
                 "called from a send callback, which can block the I/O thread of the producer.",
-                OWNER_ONLY);
+                "move this call out of the callback.");
     }
 
     /**
@@ -61,8 +58,9 @@ final class UsageErrors {
         return switch (state) {
             case NEW -> refused(operation, Action.STOP, "the producer is not initialised.", "call init() first.");
             case READY -> refused(operation, Action.STOP, "no transaction is open.", "call beginTransaction() first.");
-            case IN_TRANSACTION, MUST_ABORT ->
+            case IN_TRANSACTION ->
                 refused(operation, Action.STOP, "a transaction is open.", "commit or abort it first.");
+            case MUST_ABORT -> refused(operation, Action.STOP, "a failed transaction is open.", "abort it first.");
             case COMMIT_PENDING ->
                 ErrorBuilder.from(refused(
                                 operation,

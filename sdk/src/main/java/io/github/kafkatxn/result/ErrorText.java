@@ -9,7 +9,8 @@ import org.apache.kafka.common.errors.ProducerFencedException;
 /** Writes the description and the next step of an error. */
 final class ErrorText {
     private static final String SAME_ID = " with the same transactional.id, and continue at the committed offsets";
-    private static final String WITHOUT_OFFSET = " (without one, seek to the first record that you have read)";
+    private static final String WITHOUT_OFFSET =
+            " (if a partition has none, seek to the first record that you have read)";
 
     private ErrorText() {}
 

@@ -59,7 +59,7 @@ class ErrorClassifierInTransactionTest {
         return Stream.of(
                 row(SEND, new TimeoutException("expired"), USABLE, ABORTABLE, ABORT_AND_REPLAY)
                         .withMessage("abort the transaction, seek the assigned partitions to their committed offsets"
-                                + " (without one, seek to the first record that you have read) or, with a share"
+                                + " (if a partition has none, seek to the first record that you have read) or, with a share"
                                 + " consumer, process the same records again (call takeBack first if you have taken"
                                 + " their acknowledgements), and continue with this producer."),
                 row(SEND, Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND, USABLE, ABORTABLE, ABORT_AND_REPLAY),
