@@ -8,9 +8,13 @@ import com.zaxxer.hikari.util.DriverDataSource;
 import io.github.kafkatxn.apache.ApacheKafka;
 import io.github.kafkatxn.postgres.Postgres;
 import io.github.kafkatxn.processor.Processor;
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.Semaphore;
@@ -45,6 +49,20 @@ class OnPostgresTest extends DatabaseContract {
     @BeforeEach
     void openShop() throws Exception {
         shop = new Shop(kafka.bootstrapServers(), postgres.url());
+    }
+
+    @Test
+    void aStreamThatCannotBeDecodedIsNoOutage() throws Exception {
+        shop.order("invalid!", "good");
+        shop.start((connection, order, outputs) -> {
+            try (PreparedStatement statement = connection.prepareStatement("SELECT ?")) {
+                byte[] encoded = order.value().getBytes(StandardCharsets.UTF_8);
+                statement.setBinaryStream(1, Base64.getDecoder().wrap(new ByteArrayInputStream(encoded)));
+            }
+            shop.pay(connection, order, outputs);
+        });
+
+        shop.assertPaid("good");
     }
 
     @Test

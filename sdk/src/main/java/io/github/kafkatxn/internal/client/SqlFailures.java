@@ -1,5 +1,6 @@
 package io.github.kafkatxn.internal.client;
 
+import java.io.IOException;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLRecoverableException;
@@ -100,7 +101,7 @@ public final class SqlFailures {
      * @param e the exception
      */
     public static boolean isUnavailable(SQLException e) {
-        return hasState(e, UNAVAILABLE_STATES)
+        return (hasState(e, UNAVAILABLE_STATES) && !isFromStreamParameter(e))
                 || hasMySqlCode(e, MYSQL_UNAVAILABLE_CODES)
                 // PostgreSQL has no state for some errors of the file system. Extensions use XX000 for invalid values.
                 || (hasState(e, List.of("XX000")) && hasMessage(e, List.of(" file \"")))
@@ -143,6 +144,14 @@ public final class SqlFailures {
      */
     private static boolean isUnknownToDriver(SQLException e) {
         return e instanceof SQLTransientConnectionException && e.getErrorCode() > 0 && e.getCause() == null;
+    }
+
+    /** PostgreSQL's driver uses the state of a storage failure if it cannot read a stream of the application. */
+    private static boolean isFromStreamParameter(SQLException e) {
+        return hasState(e, List.of("58030"))
+                && e.getCause() instanceof IOException cause
+                && Stream.of(cause.getStackTrace())
+                        .anyMatch(frame -> frame.getMethodName().equals("read"));
     }
 
     /** Most connection pools report their timeout without an SQL state. */
