@@ -6,6 +6,7 @@ import io.github.kafkatxn.internal.client.SqlFailures;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -59,6 +60,12 @@ final class DatabaseBatch<K, V> {
             failed(withRollbackFailure(e));
             return;
         }
+        if (finished == 0 && first.outageAttempts > 0 && !first.queue.leaving) {
+            // A pause has prevented the attempt, so the record still waits for the end of its outage.
+            lane.transforms.putBack(records.subList(1, records.size()));
+            lane.transforms.retryLater(first, Duration.ZERO, true);
+            return;
+        }
         lane.failures.outageWaitEnded(first);
         lane.transforms.putBack(records.subList(finished, records.size()));
         lane.transforms.finished(first);
@@ -98,14 +105,14 @@ final class DatabaseBatch<K, V> {
     }
 
     /**
-     * Calls the application and commits. Returns nothing if the lane is giving up the partition, or has interrupted the
-     * application.
+     * Calls the application and commits. Returns nothing if the lane is paused, is giving up the partition, or has
+     * interrupted the application.
      */
     private List<StoredOutputs> apply(DatabaseTransaction<K, V> transaction) throws Exception {
         if (first.deadLetter != null) {
             return commit(transaction, List.of(new StoredOutputs(first.input.offset(), true, first.outputs)));
         }
-        if (first.queue.leaving) {
+        if (first.queue.leaving || lane.isPaused()) {
             // The worker has waited for a connection or a lock.
             return List.of();
         }

@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TopicDescription;
@@ -232,6 +233,28 @@ class OnH2Test extends DatabaseContract {
             (failing.get() == shop ? other : shop).awaitEmpty("outputs");
             processor.close();
         }
+    }
+
+    @Test
+    void aTransformThatHasWaitedForTheDatabaseDoesNotStartDuringAPause() throws Exception {
+        AtomicReference<Processor> processor = new AtomicReference<>();
+        AtomicReference<Thread> worker = new AtomicReference<>();
+        DataSource pausing = ObservedDataSource.of(shop.pool, step -> {
+            if (Thread.currentThread().getName().startsWith("kafka-txn-transform") && worker.get() == null) {
+                processor.get().pause();
+                worker.set(Thread.currentThread());
+            }
+        });
+        processor.set(shop.start(shop.processor(shop.database(pausing), shop::pay)));
+        shop.order("a");
+
+        Shop.await(() -> worker.get() != null
+                && Stream.of(worker.get().getStackTrace())
+                        .anyMatch(frame -> frame.getMethodName().equals("take")));
+        assertThat(shop.applied()).isEmpty();
+
+        processor.get().resume();
+        shop.assertPaid("a");
     }
 
     /** A killed job has left its id in the table, and the next job ends before {@code takeoverAfter}. */
