@@ -268,7 +268,7 @@ final class FailedRecordTracker {
                 "{}: {} has failed; the processor rolls back a database transaction of several records, and tries again";
         Object what = suspects.size() == 1
                 ? "the transform for " + suspects.get(0)
-                : "the commit up to " + suspects.get(suspects.size() - 1);
+                : "the commit of the records up to " + suspects.get(suspects.size() - 1);
         if (thrown instanceof TransformTimeoutException && retryWarnings.allows(message)) {
             LOG.warn(message, lane, what, thrown);
         } else {
@@ -437,14 +437,17 @@ final class FailedRecordTracker {
         return exception instanceof MissingTopicException
                 || exception instanceof NoAnswerException
                 || exception instanceof OutageException
-                || isOutageOfApplication(exception);
+                || settings.outages.stream().anyMatch(predicate -> matches(predicate, exception));
     }
 
-    private boolean isOutageOfApplication(Throwable exception) {
+    private boolean matches(Predicate<Throwable> outage, Throwable exception) {
         try {
-            return settings.outage.test(exception);
+            return outage.test(exception);
         } catch (Exception e) {
-            LOG.warn("{}: the predicate outage(...) has thrown an exception; assuming no outage", lane, e);
+            LOG.warn(
+                    "{}: a predicate of outage(...) has thrown an exception; assuming that it has returned false",
+                    lane,
+                    e);
             return false;
         }
     }

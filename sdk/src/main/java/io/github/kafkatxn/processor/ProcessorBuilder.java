@@ -4,8 +4,10 @@ import io.github.kafkatxn.internal.client.ClientVersion;
 import io.github.kafkatxn.internal.client.OutageExceptions;
 import io.github.kafkatxn.producer.TransactionListener;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -54,7 +56,7 @@ public final class ProcessorBuilder<P extends Processor> {
     Duration transformTimeout = Duration.ofMinutes(5);
     Duration shutdownTimeout = Duration.ofSeconds(30);
     Duration giveUpAfter = Duration.ofDays(365);
-    Predicate<Throwable> outage = OutageExceptions::isOutage;
+    final List<Predicate<Throwable>> outages = new ArrayList<>(List.of(OutageExceptions::isOutage));
 
     ProcessorBuilder(String bootstrapServers, String groupId, boolean shareGroup, Function<Settings, P> create) {
         this.create = create;
@@ -196,7 +198,7 @@ public final class ProcessorBuilder<P extends Processor> {
      *
      * <p>An application server interrupts the threads of its factory when it shuts down. So if a transform returns with
      * the interrupt flag set, the processor discards the outputs and calls the transform again. The processor accepts
-     * the outputs of a later call, even if the flag is set again.
+     * the outputs of a later call for the same record, even if the flag is set again.
      *
      * @param factory must be thread-safe, and must return a new thread for each call
      * @return this
@@ -276,7 +278,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> outage(Predicate<Throwable> predicate) {
-        this.outage = outage.or(Objects.requireNonNull(predicate, "outage"));
+        outages.add(Objects.requireNonNull(predicate, "outage"));
         return this;
     }
 
@@ -284,7 +286,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * The processor stops if a record waits longer than this for the end of an outage, or if a lane cannot start or
      * commit for this time because of the Kafka cluster. A running processor with nothing to commit waits for the
      * brokers without a limit. The wait of a record begins at its first outage, and other failures do not restart it.
-     * The default is one year. In a consumer group, {@code resume()} restarts this time for each waiting record. So
+     * The default is 365 days. In a consumer group, {@code resume()} restarts this time for each waiting record. So
      * does a rebalance that revokes its partition.
      *
      * @param time from 1 ms to 100,000 days

@@ -68,7 +68,7 @@ final class Settings {
     final Duration shutdownTimeout;
     final Duration giveUpAfter;
     final int maxAttempts;
-    final Predicate<Throwable> outage;
+    final List<Predicate<Throwable>> outages;
     final List<ProcessorListener> listeners;
 
     /** Without deserializers and {@code auto.offset.reset}. */
@@ -115,7 +115,7 @@ final class Settings {
         this.shutdownTimeout = builder.shutdownTimeout;
         this.giveUpAfter = builder.giveUpAfter;
         this.maxAttempts = builder.maxAttempts;
-        this.outage = builder.outage;
+        this.outages = List.copyOf(builder.outages);
         this.listeners = List.copyOf(builder.listeners);
         this.consumerProperties = Map.copyOf(consumerProperties);
         this.offsetReset = offsetReset;

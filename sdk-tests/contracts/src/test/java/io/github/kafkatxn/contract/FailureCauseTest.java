@@ -134,6 +134,26 @@ class FailureCauseTest extends ProcessorContract {
     }
 
     @Test
+    void anOutagePredicateThatThrowsDoesNotHideTheNextOne() {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+        AtomicInteger calls = new AtomicInteger();
+
+        start(withDefaults(topics)
+                .maxAttempts(1)
+                .outage(exception -> exception.getMessage().contains("throttled"))
+                .outage(IllegalStateException.class::isInstance)
+                .on(topics.input(), (record, outputs) -> {
+                    if (calls.incrementAndGet() == 1) {
+                        throw new IllegalStateException();
+                    }
+                }));
+
+        awaitLagZero(topics);
+        assertThat(probe().committedValues(topics.deadLetters())).isEmpty();
+    }
+
+    @Test
     void theLogHasTheCauseOfAFailedBatch() {
         Topics topics = topics(1);
         feed(topics, 0, 5);
