@@ -34,11 +34,7 @@ final class UsageErrors {
     }
 
     static TxnError ended(Operation operation) {
-        return refused(
-                operation,
-                Action.STOP,
-                "this transaction has ended.",
-                "use the open transaction, or call beginTransaction().");
+        return refused(operation, Action.STOP, "this transaction has ended.", "do not use this Transaction again.");
     }
 
     static TxnError fromCallback(Operation operation) {

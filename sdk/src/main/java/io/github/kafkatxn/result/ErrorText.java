@@ -40,7 +40,7 @@ final class ErrorText {
             case ABORT_AND_REPLAY -> replay(text, operation, cause);
             case ABORT_AND_RESET_POSITIONS ->
                 text.append("abort the transaction, drop the records that were read from the old topic, seek each")
-                        .append(" assigned partition of the new topic to its committed offset (without one, to the")
+                        .append(" assigned partition of the new topic to its committed offset (if it has none, to the")
                         .append(" beginning), and seek the partitions of other topics to their committed offsets")
                         .append(WITHOUT_OFFSET)
                         .append('.');

@@ -80,7 +80,7 @@ class ErrorClassifierInTransactionTest {
                 row(SEND, Errors.INVALID_PRODUCER_EPOCH, ABORTED, APPLICATION_RECOVERABLE, ABORT_AND_REPLAY),
                 row(SEND, Errors.INVALID_PRODUCER_EPOCH, UNUSABLE, APPLICATION_RECOVERABLE, RECREATE)
                         .withMessage(
-                                "create one with the same transactional.id, and continue at the committed offsets (without"),
+                                "create one with the same transactional.id, and continue at the committed offsets (if"),
                 row(SEND, Errors.PRODUCER_FENCED, USABLE, APPLICATION_RECOVERABLE, RECREATE)
                         .withMessage("another running producer with the same transactional.id"),
                 row(SEND, Errors.INVALID_PRODUCER_ID_MAPPING, USABLE, APPLICATION_RECOVERABLE, RECREATE),

@@ -101,8 +101,8 @@ final class SpringTransaction implements JdbcTransaction {
         if (suspended && shared) {
             String message =
                     "Several records share this database transaction, so the transform cannot call a method with"
-                            + " REQUIRES_NEW, NOT_SUPPORTED or another transaction manager. The processor repeats the record that"
-                            + " has made the call in a transaction of its own. To avoid this exception, use withTransactionPerRecord()";
+                            + " REQUIRES_NEW, NOT_SUPPORTED or another transaction manager. The processor retries the"
+                            + " affected record alone. To avoid this exception, use withTransactionPerRecord()";
             throw new IllegalStateException(message, new SQLTransactionRollbackException(message, "40000"));
         }
     }
