@@ -63,7 +63,7 @@ final class DatabaseBatch<K, V> {
         if (finished == 0 && first.outageAttempts > 0 && !first.queue.leaving) {
             // A pause has prevented the attempt, so the record still waits for the end of its outage.
             lane.transforms.putBack(records.subList(1, records.size()));
-            lane.transforms.retryLater(first, Duration.ZERO, true);
+            lane.failures.retryLater(first, Duration.ZERO, true);
             return;
         }
         lane.failures.outageWaitEnded(first);

@@ -51,6 +51,7 @@ final class FailedRecordTracker {
     private final Settings settings;
     private final TransformQueue transforms;
     private final WarningLimiter retryWarnings = new WarningLimiter();
+    private final WarningLimiter predicateWarnings = new WarningLimiter();
     private final WarningLimiter batchStackTraces = new WarningLimiter();
 
     /** Number of records that wait because of an outage. */
@@ -407,7 +408,8 @@ final class FailedRecordTracker {
         }
     }
 
-    private void retryLater(BufferedRecord record, Duration delay, boolean outage) {
+    /** Like {@link TransformQueue#retryLater}, but also reports the number of waiting records. */
+    void retryLater(BufferedRecord record, Duration delay, boolean outage) {
         transforms.retryLater(record, delay, outage);
         reportWaiting();
     }
@@ -444,10 +446,12 @@ final class FailedRecordTracker {
         try {
             return outage.test(exception);
         } catch (Exception e) {
-            LOG.warn(
-                    "{}: a predicate of outage(...) has thrown an exception; assuming that it has returned false",
-                    lane,
-                    e);
+            if (predicateWarnings.allows("predicate")) {
+                LOG.warn(
+                        "{}: a predicate of outage(...) has thrown an exception; assuming that it has returned false",
+                        lane,
+                        e);
+            }
             return false;
         }
     }

@@ -1,6 +1,8 @@
 package io.github.kafkatxn.processor;
 
 import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
 import java.util.PriorityQueue;
 
 /**
@@ -83,6 +85,20 @@ final class RetryQueue {
         BufferedRecord first = line.records.remove();
         line.updateNext();
         return first;
+    }
+
+    /** Removes a record of a partition that the lane is giving up, even if it is not due. */
+    Optional<BufferedRecord> removeLeaving() {
+        for (Line line : List.of(early, late)) {
+            Optional<BufferedRecord> leaving =
+                    line.records.stream().filter(record -> record.queue.leaving).findAny();
+            if (leaving.isPresent()) {
+                line.records.remove(leaving.get());
+                line.updateNext();
+                return leaving;
+            }
+        }
+        return Optional.empty();
     }
 
     /** {@return when the next record is due} Call it only if this queue has records. */

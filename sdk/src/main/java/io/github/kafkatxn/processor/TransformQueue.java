@@ -163,8 +163,12 @@ final class TransformQueue {
     }
 
     private boolean takeRetry(List<BufferedRecord> taken, boolean onlyUrgent) {
+        if (paused) {
+            // The worker only drops such a record, and reports that it no longer waits.
+            return retries.removeLeaving().map(taken::add).orElse(false);
+        }
         long now = System.nanoTime();
-        boolean take = !paused && (onlyUrgent ? retries.hasUrgent(now) : retries.hasDue(now));
+        boolean take = onlyUrgent ? retries.hasUrgent(now) : retries.hasDue(now);
         return take && taken.add(retries.remove(now));
     }
 
@@ -303,7 +307,9 @@ final class TransformQueue {
         }
     }
 
-    /** Wakes workers that wait for memory. Call it when memory was freed, or the next record to send has changed. */
+    /**
+     * Wakes workers. Call it when memory was freed, the next record to send has changed, or partitions were revoked.
+     */
     void wakeWorkers() {
         lock.lock();
         try {
@@ -311,12 +317,15 @@ final class TransformQueue {
                     .filter(partition -> partition.blockedBy == null)
                     .mapToInt(partition -> partition.older.size() + partition.records.size())
                     .sum());
+            if (paused) {
+                signal(retries.size());
+            }
         } finally {
             lock.unlock();
         }
     }
 
-    /** While the queue is paused, the workers receive no records. */
+    /** While the queue is paused, the workers receive no records to transform. */
     void setPaused(boolean paused) {
         lock.lock();
         try {

@@ -154,6 +154,31 @@ class FailureCauseTest extends ProcessorContract {
     }
 
     @Test
+    void aPausedProcessorStopsWaitingForAPartitionThatItHasLost() {
+        Topics topics = topics(2);
+        feed(topics, 0, 1);
+        feed(topics, 1, 1);
+        AtomicInteger waiting = new AtomicInteger();
+        ProcessorListener listener = new ProcessorListener() {
+            @Override
+            public void onWaitingRecords(int lane, int records) {
+                waiting.set(records);
+            }
+        };
+        Processor paused = start(withDefaults(topics).listener(listener).on(topics.input(), (record, outputs) -> {
+            throw new OutageException("the bank is unavailable");
+        }));
+        eventually("both records").until(() -> waiting.get() == 2);
+        paused.pause();
+
+        start(withDefaults(topics).on(topics.input(), topics.copy()));
+
+        eventually("the other member")
+                .until(() -> !probe().committedValues(topics.out()).isEmpty());
+        eventually("fewer waiting records").until(() -> waiting.get() < 2);
+    }
+
+    @Test
     void theLogHasTheCauseOfAFailedBatch() {
         Topics topics = topics(1);
         feed(topics, 0, 5);
