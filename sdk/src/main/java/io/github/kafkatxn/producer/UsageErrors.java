@@ -55,8 +55,9 @@ final class UsageErrors {
             case NEW -> refused(operation, Action.STOP, "the producer is not initialised.", "call init() first.");
             case READY -> refused(operation, Action.STOP, "no transaction is open.", "call beginTransaction() first.");
             case IN_TRANSACTION ->
-                refused(operation, Action.STOP, "a transaction is open.", "commit or abort it first.");
-            case MUST_ABORT -> refused(operation, Action.STOP, "a failed transaction is open.", "abort it first.");
+                refused(operation, Action.STOP, "a transaction is open.", "commit or abort the transaction first.");
+            case MUST_ABORT ->
+                refused(operation, Action.STOP, "a failed transaction is open.", "abort the transaction first.");
             case COMMIT_PENDING ->
                 ErrorBuilder.from(refused(
                                 operation,
@@ -72,7 +73,7 @@ final class UsageErrors {
                         operation,
                         Action.RECREATE,
                         "this producer can no longer be used.",
-                        "close it, " + NEW_PRODUCER);
+                        "close this producer, " + NEW_PRODUCER);
             case CLOSED ->
                 refused(
                         operation,

@@ -103,9 +103,9 @@ public final class Processors implements SmartLifecycle {
 
     /**
      * Spring calls this method when the application context starts. It starts the processors at the same time, and
-     * waits for their preflight checks. If one cannot be built, it stops the others. It skips a processor with
-     * {@code auto-startup=false} that has never run, or that was paused when the context stopped; to start that one,
-     * call {@link ManagedProcessor#restart()}.
+     * waits for their preflight checks. If one cannot be built, it stops the others. With {@code auto-startup=false},
+     * it skips a processor that has never run, or that was paused when the context stopped; to start that one, call
+     * {@link ManagedProcessor#restart()}.
      */
     @Override
     public void start() {
