@@ -9,7 +9,6 @@ import io.github.kafkatxn.apache.ApacheKafka;
 import io.github.kafkatxn.postgres.Postgres;
 import io.github.kafkatxn.processor.Processor;
 import java.io.ByteArrayInputStream;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -52,22 +51,13 @@ class OnPostgresTest extends DatabaseContract {
         shop = new Shop(kafka.bootstrapServers(), postgres.url());
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aStreamThatCannotBeDecodedIsNoOutage(boolean batch) throws Exception {
-        shop.order("!invalid", "good");
+    @Test
+    void aStreamThatCannotBeDecodedIsNoOutage() throws Exception {
+        shop.order("invalid!", "good");
         shop.start((connection, order, outputs) -> {
-            try (PreparedStatement statement = connection.prepareStatement(
-                    "DELETE FROM " + shop.name + "_applied WHERE length(CAST(? AS BYTEA)) = 0")) {
+            try (PreparedStatement statement = connection.prepareStatement("SELECT ?")) {
                 byte[] encoded = order.value().getBytes(StandardCharsets.UTF_8);
-                InputStream decoded = Base64.getDecoder().wrap(new ByteArrayInputStream(encoded));
-                if (batch) {
-                    statement.setBinaryStream(1, decoded, encoded.length * 3 / 4);
-                    statement.addBatch();
-                    statement.executeBatch();
-                } else {
-                    statement.setBinaryStream(1, decoded);
-                }
+                statement.setBinaryStream(1, Base64.getDecoder().wrap(new ByteArrayInputStream(encoded)));
             }
             shop.pay(connection, order, outputs);
         });

@@ -11,9 +11,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The failures of a database that a record does not cause. The methods do not classify the causes of an exception.
- * MySQL stands for MariaDB too; both report many failures with a general SQL state, so only their error codes identify
- * them.
+ * The failures of a database that a record does not cause. The methods ignore the causes of an exception. MySQL stands
+ * for MariaDB too; both report many failures with a general SQL state, so only their error codes identify them.
  */
 public final class SqlFailures {
     private static final List<String> UNAVAILABLE_STATES = List.of(
@@ -130,7 +129,7 @@ public final class SqlFailures {
      * @param e the exception
      */
     public static boolean isInvalidAndClosesConnection(SQLException e) {
-        return (hasState(e, List.of("0A000", "08P01")) || isFromBind(e)) && !isOutage(e);
+        return hasState(e, List.of("0A000", "08P01")) && !isOutage(e);
     }
 
     private static boolean needsMigration(SQLException e) {
@@ -149,16 +148,10 @@ public final class SqlFailures {
 
     /** PostgreSQL's driver uses the state of a storage failure if it cannot read a stream of the application. */
     private static boolean isFromStreamParameter(SQLException e) {
-        return isFromBind(e)
-                || (hasState(e, List.of("58030"))
-                        && e.getCause() instanceof IOException cause
-                        && Stream.of(cause.getStackTrace())
-                                .anyMatch(frame -> frame.getMethodName().equals("read")));
-    }
-
-    /** If PostgreSQL's driver cannot read a stream during {@code executeBatch}, it reports a connection error. */
-    private static boolean isFromBind(SQLException e) {
-        return Causes.of(e).anyMatch(cause -> cause.getClass().getName().equals("org.postgresql.core.PGBindException"));
+        return hasState(e, List.of("58030"))
+                && e.getCause() instanceof IOException cause
+                && Stream.of(cause.getStackTrace())
+                        .anyMatch(frame -> frame.getMethodName().equals("read"));
     }
 
     /** Most connection pools report their timeout without an SQL state. */
