@@ -34,6 +34,9 @@ final class TimeoutAdvice {
                 + settings.properties().get(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
                 + " and max.block.ms=" + settings.maxBlock().toMillis()
                 + ". If they are slower, increase these properties."
+                + " Each record must arrive within delivery.timeout.ms="
+                + settings.properties().get(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG)
+                + ". If a transaction has many records, send fewer, or increase that property."
                 + " Check the in-sync replicas of the partitions, and the quota of the producer. With a quota, send"
                 + " fewer records in each transaction. Check that the topics and partitions exist, and that no record"
                 + " is larger than max.message.bytes of its topic.";

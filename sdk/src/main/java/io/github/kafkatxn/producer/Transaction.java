@@ -385,7 +385,15 @@ public final class Transaction<K, V> {
             late = core.calls.once(Operation.SEND, deadline.within(CHECK_INTERVAL), core.client::flush);
         }
         flushed = late == null;
-        return flushed || failure.get() != null ? failure.get() : notDelivered(late, endOfTurn);
+        if (flushed || failure.get() != null) {
+            return failure.get();
+        }
+        boolean gaveWay =
+                late instanceof TimeoutException && !deadline.hasPassed() && ProducerInternals.isRunning(core.client);
+        return notDelivered(
+                late,
+                endOfTurn,
+                gaveWay ? ", and the pool has ended this attempt because other batches were waiting" : "");
     }
 
     /**
@@ -430,16 +438,16 @@ public final class Transaction<K, V> {
         if (!flushed && !hasFinalFailure()) {
             RuntimeException late = core.calls.once(Operation.SEND, deadline, core.client::flush);
             if (late != null) {
-                return notDelivered(late, deadline);
+                return notDelivered(late, deadline, "");
             }
             flushed = true;
         }
         return failure.get();
     }
 
-    private TxnError notDelivered(@Nullable RuntimeException late, Deadline deadline) {
+    private TxnError notDelivered(@Nullable RuntimeException late, Deadline deadline, String why) {
         String what = late instanceof TimeoutException
-                ? "records were not delivered within " + deadline.limit().toMillis() + " ms"
+                ? "records were not delivered within " + deadline.limit().toMillis() + " ms" + why
                 : "flush failed";
         return fail(ErrorBuilder.withDetail(
                 core.failure(Operation.SEND, new TimeoutException(what, late), Condition.USABLE), deliveryAdvice()));

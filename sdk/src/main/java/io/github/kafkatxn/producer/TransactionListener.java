@@ -59,7 +59,7 @@ public interface TransactionListener {
      *
      * @param transactionalId the producer's id
      * @param outcome how it ended
-     * @param stats the number of its records and input partitions, and its duration
+     * @param stats the number of its records, and its duration
      * @param error its failure, if there was one; can be empty for {@link Outcome#ABANDONED}
      */
     default void onEnd(String transactionalId, Outcome outcome, TransactionStats stats, Optional<TxnError> error) {}

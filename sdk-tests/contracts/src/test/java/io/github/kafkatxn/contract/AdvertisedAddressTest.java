@@ -27,7 +27,9 @@ class AdvertisedAddressTest {
                                 .build(),
                         StringSerializer::new,
                         StringSerializer::new)) {
-            assertThat(error(producer.init()).message()).contains("advertised.listeners");
+            assertThat(error(producer.init()).message())
+                    .contains("advertised.listeners")
+                    .doesNotContain("request.timeout.ms");
         }
     }
 }
