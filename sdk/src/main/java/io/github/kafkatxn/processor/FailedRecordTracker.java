@@ -448,7 +448,7 @@ final class FailedRecordTracker {
         } catch (Exception e) {
             if (predicateWarnings.allows("predicate")) {
                 LOG.warn(
-                        "{}: a predicate of outage(...) has thrown an exception; assuming that it has returned false",
+                        "{}: a predicate of outage(...) has thrown an exception; treating its result as false",
                         lane,
                         e);
             }

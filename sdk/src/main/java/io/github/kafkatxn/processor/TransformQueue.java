@@ -164,7 +164,7 @@ final class TransformQueue {
 
     private boolean takeRetry(List<BufferedRecord> taken, boolean onlyUrgent) {
         if (paused) {
-            // The worker only drops such a record, and reports that it no longer waits.
+            // A worker drops the record of a revoked partition, and reports that it no longer waits.
             return retries.removeLeaving().map(taken::add).orElse(false);
         }
         long now = System.nanoTime();

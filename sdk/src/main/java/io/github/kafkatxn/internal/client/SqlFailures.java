@@ -146,7 +146,10 @@ public final class SqlFailures {
         return e instanceof SQLTransientConnectionException && e.getErrorCode() > 0 && e.getCause() == null;
     }
 
-    /** PostgreSQL's driver uses the state of a storage failure if it cannot read a stream of the application. */
+    /**
+     * PostgreSQL's driver uses 58030, the SQL state of a storage failure, if it cannot read a stream of the
+     * application.
+     */
     private static boolean isFromStreamParameter(SQLException e) {
         return hasState(e, List.of("58030"))
                 && e.getCause() instanceof IOException cause
