@@ -19,6 +19,7 @@ import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.admin.TransactionState;
+import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
@@ -68,12 +69,11 @@ final class InitDiagnosis {
 
     private static InitDiagnosis ask(ProducerSettings settings, Deadline call, boolean timedOut) {
         Object servers = settings.properties().get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
-        String timeoutAdvice = timedOut ? timeoutAdvice(settings, call) : "";
         Deadline deadline = call.within(LIMIT);
         try {
             Admin admin = Admin.create(adminProperties(settings, deadline));
             try {
-                return askBrokers(admin, servers, settings, deadline, timeoutAdvice);
+                return askBrokers(admin, servers, settings, deadline, timedOut);
             } finally {
                 admin.close(Duration.ZERO);
             }
@@ -84,19 +84,8 @@ final class InitDiagnosis {
         }
     }
 
-    /** Names the request timeout only if it can have expired during the call. */
-    private static String timeoutAdvice(ProducerSettings settings, Deadline call) {
-        long request = ProducerProperties.requestTimeoutMillis(settings.properties());
-        String address =
-                " If the coordinator does not answer, check its address (advertised.listeners of the brokers).";
-        return call.limit().minus(call.remaining()).toMillis() < request
-                ? address
-                : address + " If the coordinator needs longer than request.timeout.ms=" + request
-                        + ", increase that property.";
-    }
-
     private static InitDiagnosis askBrokers(
-            Admin admin, @Nullable Object servers, ProducerSettings settings, Deadline deadline, String timeoutAdvice) {
+            Admin admin, @Nullable Object servers, ProducerSettings settings, Deadline deadline, boolean timedOut) {
         // Send these requests first and read their responses later, because the coordinator lookup can take long.
         KafkaFuture<Collection<Node>> brokers = admin.describeCluster().nodes();
         Future<Config> config = brokers.toCompletionStage()
@@ -113,7 +102,11 @@ final class InitDiagnosis {
         }
         Collection<Node> nodes = get(brokers, deadline);
         String ofCoordinator = "coordinator of " + settings.transactionalId() + ": " + coordinator.description();
-        String reachable = coordinator.found() ? timeoutAdvice : "";
+        String reachable = timedOut && coordinator.found()
+                ? " If this repeats, check the address of the coordinator (advertised.listeners of the brokers), and"
+                        + " that it responds within request.timeout.ms="
+                        + settings.properties().get(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG) + "."
+                : "";
         if (nodes != null && !nodes.isEmpty()) {
             return new InitDiagnosis(
                     "Brokers in the cluster: " + nodes.size() + "; " + ofCoordinator + "."

@@ -152,10 +152,6 @@ final class ProducerProperties {
         }
     }
 
-    static long requestTimeoutMillis(Map<String, Object> properties) {
-        return number(parse(properties), ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG);
-    }
-
     private static long number(Map<String, Object> parsed, String name) {
         Object value = Objects.requireNonNull(parsed.get(name), name);
         return ((Number) value).longValue();

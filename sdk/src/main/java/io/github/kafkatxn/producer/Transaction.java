@@ -388,12 +388,12 @@ public final class Transaction<K, V> {
         if (flushed || failure.get() != null) {
             return failure.get();
         }
-        boolean gaveWay =
+        boolean endedForOthers =
                 late instanceof TimeoutException && !deadline.hasPassed() && ProducerInternals.isRunning(core.client);
         return notDelivered(
                 late,
                 endOfTurn,
-                gaveWay ? ", and the pool has ended this attempt because other batches were waiting" : "");
+                endedForOthers ? ", and the pool has ended this attempt because other batches were waiting" : "");
     }
 
     /**
@@ -438,7 +438,7 @@ public final class Transaction<K, V> {
         if (!flushed && !hasFinalFailure()) {
             RuntimeException late = core.calls.once(Operation.SEND, deadline, core.client::flush);
             if (late != null) {
-                return notDelivered(late, deadline, "");
+                return notDelivered(late, deadline, " (for a TransactionalProducer, this is its callTimeout)");
             }
             flushed = true;
         }

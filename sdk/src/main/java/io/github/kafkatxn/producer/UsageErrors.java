@@ -74,12 +74,7 @@ final class UsageErrors {
                         Action.RECREATE,
                         "this producer can no longer be used.",
                         "close this producer, " + NEW_PRODUCER);
-            case CLOSED ->
-                refused(
-                        operation,
-                        Action.RECREATE,
-                        "this producer is closed.",
-                        "if you want to continue, " + NEW_PRODUCER);
+            case CLOSED -> refused(operation, Action.RECREATE, "this producer is closed.", NEW_PRODUCER);
         };
     }
 

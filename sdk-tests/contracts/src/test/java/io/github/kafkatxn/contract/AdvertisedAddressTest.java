@@ -27,9 +27,7 @@ class AdvertisedAddressTest {
                                 .build(),
                         StringSerializer::new,
                         StringSerializer::new)) {
-            assertThat(error(producer.init()).message())
-                    .contains("advertised.listeners")
-                    .doesNotContain("request.timeout.ms");
+            assertThat(error(producer.init()).message()).contains("advertised.listeners");
         }
     }
 }
