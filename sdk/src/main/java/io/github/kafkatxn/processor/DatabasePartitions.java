@@ -84,8 +84,8 @@ final class DatabasePartitions {
         partitions.keySet().removeIf(queue -> queue.lost);
         Set<String> failed = new HashSet<>();
         for (DatabasePartition partition : all) {
-            // Each topic can have its own database. After a failure, the other partitions would wait for the same
-            // timeout.
+            // Each topic can have its own database. After a failure, skip the other partitions of that topic, because
+            // each would wait for a timeout.
             if (!failed.contains(partition.id.topic()) && !clean(partition)) {
                 failed.add(partition.id.topic());
             }

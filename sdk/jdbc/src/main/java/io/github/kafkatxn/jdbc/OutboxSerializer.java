@@ -70,7 +70,7 @@ final class OutboxSerializer implements AutoCloseable {
                     ContextClassLoader.with(classLoader, () -> sameName.serdes().of(topic));
             byte[] key = RecordData.serialize(serdes.keySerializer(), name, headers, record.key());
             byte[] value = RecordData.serialize(serdes.valueSerializer(), name, headers, record.value());
-            // A serializer may reuse the arrays of its headers, so this needs the lock, too.
+            // A serializer may reuse the arrays of its headers, so encode the record under the lock.
             encoded = RecordCodec.encode(
                     new ProducerRecord<>(name, record.partition(), record.timestamp(), key, value, headers));
         } finally {
