@@ -282,10 +282,6 @@ final class TransformQueue {
             long now = System.nanoTime();
             record.retryAt = now + delay.toNanos();
             block(record, outage);
-            if (!outage && orderKey(record) != record.queue) {
-                // An outage in an earlier attempt may have blocked the partition.
-                unblockPartition(record);
-            }
             if (outage && record.queue.route.batchTransform() != null) {
                 partition(record).batchOutage = true;
             }
@@ -377,7 +373,15 @@ final class TransformQueue {
             return;
         }
         record.holdsOthers = false;
-        unblockPartition(record);
+        Partition partition = partitions.get(record.queue);
+        if (partition != null && partition.blockedBy == record) {
+            partition.blockedBy = null;
+            if (partition.batchOutage) {
+                partition.batchOutage = false;
+                partition.older.forEach(TransformQueue::rejoinBatch);
+            }
+            signal(partition.older.size() + partition.records.size());
+        }
         Object key = orderKey(record);
         ArrayDeque<BufferedRecord> sameKey = keys.get(key);
         if (sameKey == null || sameKey.peek() != record) {
@@ -391,18 +395,6 @@ final class TransformQueue {
         } else {
             keys.remove(key);
             putBackOlder(sameKey);
-        }
-    }
-
-    private void unblockPartition(BufferedRecord record) {
-        Partition partition = partitions.get(record.queue);
-        if (partition != null && partition.blockedBy == record) {
-            partition.blockedBy = null;
-            if (partition.batchOutage) {
-                partition.batchOutage = false;
-                partition.older.forEach(TransformQueue::rejoinBatch);
-            }
-            signal(partition.older.size() + partition.records.size());
         }
     }
 

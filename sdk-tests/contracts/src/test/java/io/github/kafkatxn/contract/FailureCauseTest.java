@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -85,29 +84,28 @@ class FailureCauseTest extends ProcessorContract {
                 .until(() -> probe().committedValues(topics.out()).size() == 1);
     }
 
+    /** Otherwise the later records would use up their attempts during the outage, too. */
     @Test
-    void aRecordThatFailsAfterAnOutageNoLongerBlocksOtherKeys() {
+    void otherFailuresDuringAnOutageDoNotReleaseThePartition() {
         Topics topics = topics(1);
         append(
                 topics,
                 List.of(
-                        new ProducerRecord<>(topics.in(), "order", "order"),
-                        new ProducerRecord<>(topics.in(), "customer", "customer")));
-        AtomicInteger calls = new AtomicInteger();
-        AtomicBoolean customerExists = new AtomicBoolean();
+                        new ProducerRecord<>(topics.in(), "first", "1"),
+                        new ProducerRecord<>(topics.in(), "second", "2")));
+        List<String> calls = new CopyOnWriteArrayList<>();
 
-        start(withDefaults(topics).maxAttempts(8).on(topics.input(), (record, outputs) -> {
-            if (record.key().equals("customer")) {
-                customerExists.set(true);
-            } else if (calls.incrementAndGet() == 1) {
-                throw new OutageException("connection reset");
-            } else if (!customerExists.get()) {
-                throw new IllegalStateException("unknown customer");
+        start(withDefaults(topics).maxAttempts(3).on(topics.input(), (record, outputs) -> {
+            calls.add(record.key());
+            if (calls.size() == 1) {
+                throw new OutageException("HTTP 503");
+            } else if (calls.size() <= 3) {
+                throw new IllegalStateException("HTTP 500");
             }
         }));
 
         awaitLagZero(topics);
-        assertThat(probe().committedValues(topics.deadLetters())).isEmpty();
+        assertThat(calls).startsWith("first", "first", "first", "first", "second");
     }
 
     /** A service that is down often returns different errors, and only some of them are known as outages. */
