@@ -71,7 +71,7 @@ final class BufferedRecord {
 
     /**
      * Number of failed attempts that an outage has caused. Other failures do not reset it, because an unavailable
-     * system also causes exceptions that are not known as outages.
+     * system also causes exceptions that the processor does not recognise.
      */
     int outageAttempts;
 

@@ -269,7 +269,7 @@ final class FailedRecordTracker {
                 "{}: {} has failed; the processor rolls back a database transaction of several records, and tries again";
         Object what = suspects.size() == 1
                 ? "the transform for " + suspects.get(0)
-                : "the commit of the records up to " + suspects.get(suspects.size() - 1);
+                : "the database commit of the records up to " + suspects.get(suspects.size() - 1);
         if (thrown instanceof TransformTimeoutException && retryWarnings.allows(message)) {
             LOG.warn(message, lane, what, thrown);
         } else {

@@ -438,7 +438,10 @@ public final class Transaction<K, V> {
         if (!flushed && !hasFinalFailure()) {
             RuntimeException late = core.calls.once(Operation.SEND, deadline, core.client::flush);
             if (late != null) {
-                return notDelivered(late, deadline, " (for a TransactionalProducer, this is its callTimeout)");
+                return notDelivered(
+                        late,
+                        deadline,
+                        " (if you use a TransactionalProducer, increase its callTimeout to wait longer)");
             }
             flushed = true;
         }
