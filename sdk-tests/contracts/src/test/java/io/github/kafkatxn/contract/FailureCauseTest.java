@@ -13,6 +13,7 @@ import io.github.kafkatxn.result.TxnError;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -139,7 +140,8 @@ class FailureCauseTest extends ProcessorContract {
 
         start(withDefaults(topics)
                 .maxAttempts(1)
-                .outage(exception -> exception.getMessage().contains("throttled"))
+                .outage(exception ->
+                        Objects.requireNonNull(exception.getMessage()).contains("throttled"))
                 .outage(IllegalStateException.class::isInstance)
                 .on(topics.input(), (record, outputs) -> {
                     if (calls.incrementAndGet() == 1) {

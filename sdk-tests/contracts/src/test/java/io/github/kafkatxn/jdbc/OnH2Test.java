@@ -237,7 +237,7 @@ class OnH2Test extends DatabaseContract {
 
     @Test
     void aTransformThatHasWaitedForTheDatabaseDoesNotStartDuringAPause() throws Exception {
-        AtomicReference<Processor> processor = new AtomicReference<>();
+        CompletableFuture<Processor> processor = new CompletableFuture<>();
         AtomicReference<Thread> worker = new AtomicReference<>();
         DataSource pausing = ObservedDataSource.of(shop.pool, step -> {
             if (Thread.currentThread().getName().startsWith("kafka-txn-transform") && worker.get() == null) {
@@ -245,7 +245,7 @@ class OnH2Test extends DatabaseContract {
                 worker.set(Thread.currentThread());
             }
         });
-        processor.set(shop.start(shop.processor(shop.database(pausing), shop::pay)));
+        processor.complete(shop.start(shop.processor(shop.database(pausing), shop::pay)));
         shop.order("a");
 
         Shop.await(() -> worker.get() != null
