@@ -93,7 +93,12 @@ final class ClientCalls implements AutoCloseable {
 
     @Override
     public void close() {
-        interrupter.close();
+        close(Duration.ZERO);
+    }
+
+    /** Ends a running call of another thread after this time. Does not wait for the call. */
+    void close(Duration grace) {
+        interrupter.close(grace);
     }
 
     private @Nullable RuntimeException rememberingInterrupt(Supplier<Attempt> call) {

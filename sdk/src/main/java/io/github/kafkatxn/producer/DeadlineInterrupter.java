@@ -1,5 +1,6 @@
 package io.github.kafkatxn.producer;
 
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -84,8 +85,13 @@ final class DeadlineInterrupter implements AutoCloseable {
 
     @Override
     public void close() {
+        close(Duration.ZERO);
+    }
+
+    /** Like {@link #close()}, but a running call has this much time to return. Does not wait for the call. */
+    void close(Duration grace) {
         closed = true;
-        deadline = System.nanoTime();
+        deadline = System.nanoTime() + grace.toNanos();
         if (state.get() == IDLE) {
             OPEN.remove(this);
             if (state.get() != IDLE) {

@@ -29,7 +29,9 @@ final class ProducerClose {
         Deadline answers = deadline.earlier(margin(timeout));
         boolean aborted = isToBeAborted(before) && abort(core, answers);
         RuntimeException failure = closeClient(core, graceful(before, answers), deadline);
-        core.calls.close();
+        // A commit may have its response, although its thread has not woken up yet. An interrupt would hide the
+        // response.
+        core.calls.close(before == ProducerState.COMMIT_PENDING && failure == null ? SHORT_TIMEOUT : Duration.ZERO);
         Transaction<K, V> open = core.leftOpen();
         if (open != null && core.release(open)) {
             Outcome outcome = aborted ? Outcome.ABORTED : Outcome.ABANDONED;

@@ -106,6 +106,17 @@ class DeadlineInterrupterTest {
     }
 
     @Test
+    void closingWithAGracePeriodLetsTheCallReturn() {
+        DeadlineInterrupter interrupter = DeadlineInterrupter.open();
+        interrupter.arm(System.nanoTime() + Duration.ofHours(1).toNanos());
+
+        interrupter.close(Duration.ofHours(1));
+        interrupter.fireIfLate(System.nanoTime());
+
+        assertThat(interrupter.disarm()).isEqualTo(DeadlineInterrupter.Verdict.IN_TIME);
+    }
+
+    @Test
     void closingFromAnotherThreadInterruptsTheCall() {
         DeadlineInterrupter interrupter = DeadlineInterrupter.open();
         interrupter.arm(System.nanoTime() + Duration.ofHours(1).toNanos());
