@@ -58,13 +58,9 @@ class ReusedObjectsTest extends ProcessorContract {
     @Test
     void aPoolSendsTheHeaderThatTheRecordHadWhenItWasAdded() {
         String out = topic("out", 1);
-        ProducerSettings settings = ProducerSettings.builder()
-                .transactionalId(unique("id"))
-                .bootstrapServers(bootstrapServers())
-                .build();
         byte[] number = new byte[1];
         try (TransactionPool<String, String> pool =
-                TransactionPool.start(settings, 1, StringSerializer::new, StringSerializer::new)) {
+                TransactionPool.start(poolSettings(), 1, StringSerializer::new, StringSerializer::new)) {
             pool.run(Duration.ofSeconds(60), batch -> {
                 for (int i = 1; i <= 3; i++) {
                     number[0] = (byte) i;
@@ -100,12 +96,8 @@ class ReusedObjectsTest extends ProcessorContract {
     @Test
     void aPoolCopiesTheHeadersOfASerializer() {
         String out = topic("out", 1);
-        ProducerSettings settings = ProducerSettings.builder()
-                .transactionalId(unique("id"))
-                .bootstrapServers(bootstrapServers())
-                .build();
         try (TransactionPool<String, String> pool =
-                TransactionPool.start(settings, 1, StringSerializer::new, LengthInHeader::new)) {
+                TransactionPool.start(poolSettings(), 1, StringSerializer::new, LengthInHeader::new)) {
             pool.run(Duration.ofSeconds(60), batch -> {
                 batch.send(new ProducerRecord<>(out, "a"));
                 batch.send(new ProducerRecord<>(out, "bb"));
@@ -113,6 +105,13 @@ class ReusedObjectsTest extends ProcessorContract {
         }
 
         assertThat(lengths(out)).containsExactly(1, 2);
+    }
+
+    private ProducerSettings poolSettings() {
+        return ProducerSettings.builder()
+                .transactionalId(unique("id"))
+                .bootstrapServers(bootstrapServers())
+                .build();
     }
 
     private List<Integer> lengths(String topic) {
