@@ -7,11 +7,13 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -44,9 +46,8 @@ final class TransformQueue {
         /** Records that a worker has taken before, or that waited for another one. They are older than the others. */
         final PriorityQueue<BufferedRecord> older = new PriorityQueue<>(BY_OFFSET);
 
-        /** All others wait until this record is transformed. */
-        @Nullable
-        BufferedRecord blockedBy;
+        /** All others wait until these records are transformed. */
+        final Set<BufferedRecord> blockedBy = new HashSet<>();
 
         /**
          * Whether a batch transform waits for the end of an outage. The outage has probably caused the failure of the
@@ -194,13 +195,13 @@ final class TransformQueue {
             Map.Entry<PartitionQueue, Partition> each = all.next();
             PartitionQueue queue = each.getKey();
             Partition partition = each.getValue();
-            if (!paused && !queue.leaving && partition.blockedBy == null && partition.peek() != null) {
+            if (!paused && !queue.leaving && partition.blockedBy.isEmpty() && partition.peek() != null) {
                 takeReady(queue, partition, taken);
             }
             if (queue.leaving) {
                 all.remove();
                 keys.keySet().removeIf(key -> ((OrderKey) key).queue() == queue);
-            } else if (partition.peek() == null && partition.blockedBy == null) {
+            } else if (partition.peek() == null && partition.blockedBy.isEmpty()) {
                 all.remove();
             } else if (!taken.isEmpty()) {
                 all.remove();
@@ -310,7 +311,7 @@ final class TransformQueue {
         lock.lock();
         try {
             signal(partitions.values().stream()
-                    .filter(partition -> partition.blockedBy == null)
+                    .filter(partition -> partition.blockedBy.isEmpty())
                     .mapToInt(partition -> partition.older.size() + partition.records.size())
                     .sum());
             if (paused) {
@@ -357,11 +358,8 @@ final class TransformQueue {
     private void block(BufferedRecord record, boolean wholePartition) {
         Object key = wholePartition ? record.queue : orderKey(record);
         if (key == record.queue) {
-            Partition partition = partition(record);
-            if (partition.blockedBy == null) {
-                partition.blockedBy = record;
-                record.holdsOthers = true;
-            }
+            partition(record).blockedBy.add(record);
+            record.holdsOthers = true;
         } else if (key != null) {
             ArrayDeque<BufferedRecord> sameKey = keys.computeIfAbsent(key, absent -> new ArrayDeque<>(List.of(record)));
             record.holdsOthers |= sameKey.peek() == record;
@@ -374,8 +372,7 @@ final class TransformQueue {
         }
         record.holdsOthers = false;
         Partition partition = partitions.get(record.queue);
-        if (partition != null && partition.blockedBy == record) {
-            partition.blockedBy = null;
+        if (partition != null && partition.blockedBy.remove(record) && partition.blockedBy.isEmpty()) {
             if (partition.batchOutage) {
                 partition.batchOutage = false;
                 partition.older.forEach(TransformQueue::rejoinBatch);

@@ -57,6 +57,20 @@ class TransformQueueTest {
         assertThat(transforms.waitedSince(anHourAgo).toHours() == 0).isEqualTo(paused);
     }
 
+    @Test
+    void aPartitionWaitsForEachRecordThatAnOutageHasFailed() throws InterruptedException {
+        BufferedRecord first = record(0);
+        BufferedRecord second = new BufferedRecord(first.queue, first.input);
+        BufferedRecord ofOtherPartition = record(1);
+        transforms.retryLater(first, Duration.ZERO, true);
+        transforms.retryLater(second, Duration.ofHours(1), true);
+        transforms.finished(transforms.take().get(0));
+
+        transforms.add(List.of(new BufferedRecord(first.queue, first.input), ofOtherPartition));
+
+        assertThat(transforms.take()).containsExactly(ofOtherPartition);
+    }
+
     private BufferedRecord record(int partition) {
         PartitionQueue queue = new PartitionQueue(new TopicPartition("in", partition), settings.route("in"));
         return new BufferedRecord(queue, new ConsumerRecord<>("in", partition, 0, new byte[0], new byte[0]));
