@@ -8,6 +8,7 @@ import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * the producer, or by the caller at its deadline. After the deadline, the producer must not begin to commit the batch.
  */
 final class PendingBatch {
+    private static final Duration FIRST_TURN = Duration.ofSeconds(1);
+
     final List<ProducerRecord<byte[], byte[]>> records;
     final Deadline deadline;
 
@@ -43,7 +46,7 @@ final class PendingBatch {
     /** The settings of the last producer that has tried to send this batch; null before the first attempt. */
     private @Nullable ProducerSettings producerSettings;
 
-    private int turns;
+    private Duration turn = Duration.ZERO;
     private boolean sending;
     private boolean hasMetadata;
 
@@ -75,9 +78,9 @@ final class PendingBatch {
      * @param usual the duration of the producer's last transaction; a batch always has twice this time
      */
     Duration nextTurn(Duration usual) {
-        Duration turn = Duration.ofSeconds(1L << Math.min(turns++, 20));
-        Duration twice = usual.multipliedBy(2);
-        return turn.compareTo(twice) < 0 ? twice : turn;
+        Duration doubled = Collections.max(List.of(FIRST_TURN, usual.multipliedBy(2), turn.multipliedBy(2)));
+        turn = Collections.min(List.of(doubled, deadline.limit()));
+        return turn;
     }
 
     Set<String> topics() {

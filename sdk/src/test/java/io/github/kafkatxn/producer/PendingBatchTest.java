@@ -9,6 +9,7 @@ import io.github.kafkatxn.result.Operation;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -68,5 +69,14 @@ class PendingBatchTest {
                 .asString()
                 .contains("Next: create the topic")
                 .doesNotContain("quota");
+    }
+
+    @Test
+    void eachTurnIsTwiceAsLongAsTheLastOneUpToTheTimeout() {
+        PendingBatch batch = new PendingBatch(List.of(), Deadline.in(Duration.ofSeconds(20)), null);
+
+        assertThat(Stream.generate(() -> batch.nextTurn(Duration.ofSeconds(2)).toSeconds())
+                        .limit(4))
+                .containsExactly(4L, 8L, 16L, 20L);
     }
 }
