@@ -343,6 +343,29 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
+    void anOutboxThatClosesAfterAnOutageSendsTheWaitingRows(ReferenceCluster kafka) throws Exception {
+        AtomicInteger failuresLeft = new AtomicInteger(4);
+        Outbox outbox = shop.outbox(shop.database(ObservedDataSource.of(shop.pool, step -> {
+            if (step.equals("after commit") && failuresLeft.getAndDecrement() > 0) {
+                throw new SQLException("Connection refused", "08001");
+            }
+        })));
+        Thread relay = Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().equals("kafka-txn-outbox " + shop.name))
+                .findAny()
+                .orElseThrow();
+        Shop.await(() -> failuresLeft.get() <= 0 && relay.getState() == Thread.State.TIMED_WAITING);
+        shop.send(outbox, List.of("a"));
+
+        outbox.close();
+
+        assertThat(outbox.failure()).isEmpty();
+        assertThat(kafka.records(shop.payments.name()))
+                .extracting(TopicRecord::value)
+                .containsExactly("a");
+    }
+
+    @Test
     void anOutboxThatClosesWithWaitingRowsWarns() throws Exception {
         Outbox writer = shop.outbox(shop.database);
         writer.close();

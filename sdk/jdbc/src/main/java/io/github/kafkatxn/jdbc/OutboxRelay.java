@@ -91,22 +91,29 @@ final class OutboxRelay {
     }
 
     private void run() {
-        do {
-            try {
-                RelayRow row = awaitTakeover();
-                if (row != null) {
-                    relay(row);
-                }
-            } catch (ReplacedException e) {
-                failed(new KafkaException("This relay is no longer the active one. Probably it made no progress, and"
-                        + " another instance has taken over. If this happens repeatedly, increase takeoverAfter="
-                        + takeoverAfter));
-            } catch (SQLException e) {
-                failed(database.failure("use the outbox", e));
-            } catch (Throwable e) {
-                failed(e);
+        relayUntilFailureOrClose();
+        while (closed.getCount() > 0) {
+            // If close() ends this wait, the relay still tries once, because the cause of the failure may be gone.
+            isClosedWithin(Duration.ofMillis(Math.min(LONGEST_BACKOFF.toMillis(), 200L * failures)));
+            relayUntilFailureOrClose();
+        }
+    }
+
+    private void relayUntilFailureOrClose() {
+        try {
+            RelayRow row = awaitTakeover();
+            if (row != null) {
+                relay(row);
             }
-        } while (!isClosedWithin(Duration.ofMillis(Math.min(LONGEST_BACKOFF.toMillis(), 200L * failures))));
+        } catch (ReplacedException e) {
+            failed(new KafkaException("This relay is no longer the active one. Probably it made no progress, and"
+                    + " another instance has taken over. If this happens repeatedly, increase takeoverAfter="
+                    + takeoverAfter));
+        } catch (SQLException e) {
+            failed(database.failure("use the outbox", e));
+        } catch (Throwable e) {
+            failed(e);
+        }
     }
 
     /** {@return the shared row at the time of the takeover, or null if the outbox is closed} */
