@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -40,6 +41,8 @@ final class FailedRecordTracker {
     private static final Duration FIRST_OUTAGE_RETRY = Duration.ofMillis(50);
     private static final Duration LONGEST_OUTAGE_RETRY = Duration.ofSeconds(2);
     private static final Duration OUTAGE_WARNING_INTERVAL = Duration.ofMinutes(5);
+    /** A rate limit can cause many short outages per second. */
+    private static final Duration WARNING_PAUSE_AFTER_OUTAGE = Duration.ofSeconds(10);
 
     /** Above the default of maxAttempts, so that a record that becomes a dead letter causes only one warning. */
     private static final int ATTEMPTS_BEFORE_WARNING = 5;
@@ -58,11 +61,12 @@ final class FailedRecordTracker {
     private int stoppedByOutage;
 
     /**
-     * When the log has last named each system and input topic during the current outage. Two systems may be unavailable
-     * at once.
+     * When the log may next name each system and input topic, in {@link System#nanoTime()}. Two systems may be
+     * unavailable at once.
      */
-    private final Map<List<Object>, Long> loggedOutages = new HashMap<>();
+    private final Map<List<Object>, Long> nextOutageWarnings = new HashMap<>();
 
+    private boolean outageLogged;
     private long outageSince;
     private boolean closed;
 
@@ -381,7 +385,11 @@ final class FailedRecordTracker {
             return;
         }
         Duration delay = growing(FIRST_OUTAGE_RETRY, 2, record.outageAttempts - 1, LONGEST_OUTAGE_RETRY);
-        retryLater(record, delay, true);
+        // Without jitter, parallel records would return together, and exceed a concurrency limit again.
+        retryLater(
+                record,
+                Duration.ofNanos(ThreadLocalRandom.current().nextLong(delay.toNanos() / 2, delay.toNanos())),
+                true);
     }
 
     /** {@return whether the wait for a missing topic begins now} The wait for an earlier topic must have succeeded. */
@@ -400,9 +408,9 @@ final class FailedRecordTracker {
                 : "";
         List<Object> problem = List.of(system, sqlState, record.queue.partition.topic());
         long now = System.nanoTime();
-        Long logged = loggedOutages.get(problem);
-        if (logged == null || now - logged > OUTAGE_WARNING_INTERVAL.toNanos()) {
-            loggedOutages.put(problem, now);
+        if (now - nextOutageWarnings.getOrDefault(problem, now) >= 0) {
+            nextOutageWarnings.put(problem, now + OUTAGE_WARNING_INTERVAL.toNanos());
+            outageLogged = true;
             String until = cause instanceof MissingTopicException ? "for at most one minute" : "until it succeeds";
             LOG.warn("{}: outage, {} cannot be processed now; trying again {}", lane, record, until, thrown);
         }
@@ -423,14 +431,16 @@ final class FailedRecordTracker {
     private synchronized void outageWaitEnded(int records) {
         stoppedByOutage -= records;
         if (stoppedByOutage == 0) {
-            loggedOutages.clear();
+            long soon = System.nanoTime() + WARNING_PAUSE_AFTER_OUTAGE.toNanos();
+            nextOutageWarnings.replaceAll((problem, next) -> next - soon > 0 ? soon : next);
             Duration duration = Duration.ofNanos(System.nanoTime() - outageSince);
-            if (!lane.isStopping()) {
+            if (outageLogged && !lane.isStopping()) {
                 LOG.info(
                         "{}: no record waits for the end of the outage any more; it started {} ms ago",
                         lane,
                         duration.toMillis());
             }
+            outageLogged = false;
             lane.notifyListeners(listener -> listener.onOutageEnded(lane.number, duration));
         }
     }

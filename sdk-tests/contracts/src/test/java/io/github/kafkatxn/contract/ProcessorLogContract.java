@@ -143,6 +143,24 @@ abstract class ProcessorLogContract extends ProcessorContract {
     }
 
     @Test
+    void shortOutagesInARowDoNotFloodTheLog() {
+        Topics topics = topics(1);
+        feedUniqueKeys(topics, 0, 10);
+        AtomicInteger attempts = new AtomicInteger();
+        try (CapturedLog log = new CapturedLog()) {
+            start(withLongTimeouts(withDefaults(topics)).on(topics.input(), (record, outputs) -> {
+                if (attempts.incrementAndGet() % 2 == 1) {
+                    throw new OutageException("HTTP 429");
+                }
+                outputs.send(topics.output(), record.key(), record.value());
+            }));
+            assertCopied(topics);
+
+            assertThat(log.lines("outage, ")).hasSizeBetween(1, 9);
+        }
+    }
+
+    @Test
     void aSecondOutageIsLoggedWhileTheFirstOneLasts() {
         Topics topics = topics(2);
         feedUniqueKeys(topics, 0, 1);
