@@ -1,6 +1,7 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.RecordParts;
+import io.github.kafkatxn.internal.client.Timeouts;
 import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Action;
@@ -13,6 +14,7 @@ import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import io.github.resilience4j.core.IntervalFunction;
 import java.time.Duration;
+import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
@@ -30,6 +32,7 @@ import org.slf4j.LoggerFactory;
 final class PooledProducer extends Thread {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionPool.class);
     private static final Duration CLOSE_AFTER_FAILURE = Duration.ofSeconds(1);
+    private static final Duration ABORT_AFTER_TIMEOUT = Duration.ofSeconds(1);
 
     /** On a slow cluster, init() can need several calls. A new client would lose the progress of the earlier ones. */
     private static final int INITS_PER_CLIENT = 8;
@@ -45,6 +48,8 @@ final class PooledProducer extends Thread {
             IntervalFunction.ofExponentialRandomBackoff(20, 2, 0.2, LONGEST_PAUSE_MILLIS);
     private volatile TransactionalProducer<byte[], byte[]> producer;
     private int failures;
+    /** The total duration of the attempts that have timed out with the current producer. */
+    private Duration timedOutAttempts = Duration.ZERO;
 
     /** How long the last committed transaction took. */
     private Duration lastDuration = Duration.ZERO;
@@ -114,6 +119,7 @@ final class PooledProducer extends Thread {
         if (!queue.isStopped()) {
             producer.close(CLOSE_AFTER_FAILURE);
             producer = create();
+            timedOutAttempts = Duration.ZERO;
         }
     }
 
@@ -227,16 +233,34 @@ final class PooledProducer extends Thread {
             }
             inDoubt = failure.inDoubt();
         }
-        // With transaction version 1, a late record could become part of the next transaction of this producer.
         boolean late = failure != null && (inDoubt || failure.cause() instanceof TimeoutException);
-        batch.mayHaveTooLargeRecord |= late && RecordParts.hasSplitBatches(producer.metrics());
+        boolean split = late && RecordParts.hasSplitBatches(producer.metrics());
+        batch.mayHaveTooLargeRecord |= split;
         boolean aborted = !late && transaction.abort().isSuccess();
         if (inDoubt && failure != null) {
             batch.complete(PendingBatch.inDoubt(Operation.COMMIT, failure.cause()));
         } else if (failure != null) {
             notCommitted(batch, failure);
         }
-        return aborted;
+        return late ? !inDoubt && !split && abortAfterTimeout(transaction, start) : aborted;
+    }
+
+    /**
+     * Tries to keep the producer, because it may only have been opening connections. A new one would have to open them
+     * again, and its batch would time out too.
+     *
+     * <p>The producer is replaced before its timed-out attempts add up to the delivery timeout. After that timeout, a
+     * record can fail while its request is still on the way. With transaction version 1, that record could become part
+     * of the next transaction.
+     *
+     * @param start when the attempt began, in {@link System#nanoTime()}
+     * @return whether this producer can commit another batch
+     */
+    private boolean abortAfterTimeout(Transaction<?, ?> transaction, long start) {
+        timedOutAttempts = timedOutAttempts.plusNanos(System.nanoTime() - start);
+        long deliveryTimeout = Timeouts.millis(settings.properties(), ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG);
+        return timedOutAttempts.plus(ABORT_AFTER_TIMEOUT).toMillis() < deliveryTimeout
+                && transaction.abort(Deadline.in(ABORT_AFTER_TIMEOUT)).isSuccess();
     }
 
     /** {@return why the transaction was not committed, or null} Repeats an unanswered commit. */

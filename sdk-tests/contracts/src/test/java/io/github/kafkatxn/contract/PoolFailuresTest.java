@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.kafkatxn.cluster.ClusterSettings;
+import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultPlan;
 import io.github.kafkatxn.cluster.fault.FaultRule;
@@ -20,6 +22,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -86,6 +89,23 @@ class PoolFailuresTest extends ProducerContract {
 
             CompletableFuture.allOf(slow, old, young).join();
             assertThat(probe().committedValues(out)).startsWith("slow", next);
+        }
+    }
+
+    /** If the pool replaced the producer after each timeout, no producer would ever have its connections. */
+    @Test
+    void callsSucceedAlthoughOpeningAConnectionTakesLongerThanTheirTimeout() {
+        try (ReferenceCluster kafka =
+                ReferenceCluster.start(ClusterSettings.builder().nodes(6).build())) {
+            kafka.createTopics("out:6");
+            kafka.faults().on(ApiKey.API_VERSIONS).everyTime().delay(Duration.ofMillis(700));
+            try (TransactionPool<String, String> pool =
+                    pool(defaults().bootstrapServers(kafka.bootstrapServers()), 1)) {
+                TransactionPool.BatchCode<String, String, RuntimeException> toEachNode = batch -> IntStream.range(0, 6)
+                        .forEach(partition -> batch.send(new ProducerRecord<>("out", partition, "key", "value")));
+
+                eventually("a commit").until(() -> pool.run(Duration.ofMillis(500), toEachNode) instanceof Committed);
+            }
         }
     }
 
