@@ -100,7 +100,7 @@ final class DatabasePartitions {
         } catch (RuntimeException e) {
             if (!failingTopics.contains(partition.id.topic())) {
                 LOG.warn(
-                        "{}: could not delete the committed outputs for {} from the database; trying again later: {}",
+                        "{}: could not delete the committed outputs of the input topic {} from the database; trying again later: {}",
                         lane,
                         partition.id.topic(),
                         e.getMessage());

@@ -93,7 +93,7 @@ final class OutboxRelay {
     private void run() {
         relayUntilFailureOrClose();
         while (closed.getCount() > 0) {
-            // If close() ends this wait, the relay still tries once, because the cause of the failure may be gone.
+            // If close() ends this wait, the relay tries once more, because the cause of the failure may be gone.
             isClosedWithin(Duration.ofMillis(Math.min(LONGEST_BACKOFF.toMillis(), 200L * failures)));
             relayUntilFailureOrClose();
         }
