@@ -44,6 +44,8 @@ final class FailedRecordTracker {
     /** A rate limit can cause many short outages per second. */
     private static final Duration WARNING_PAUSE_AFTER_OUTAGE = Duration.ofSeconds(10);
 
+    private static final Duration SHORT_OUTAGE = Duration.ofSeconds(2);
+
     /** Above the default of maxAttempts, so that a record that becomes a dead letter causes only one warning. */
     private static final int ATTEMPTS_BEFORE_WARNING = 5;
 
@@ -55,7 +57,7 @@ final class FailedRecordTracker {
     private final TransformQueue transforms;
     private final WarningLimiter retryWarnings = new WarningLimiter();
     private final WarningLimiter predicateWarnings = new WarningLimiter();
-    private final WarningLimiter batchStackTraces = new WarningLimiter();
+    private final WarningLimiter batchWarnings = new WarningLimiter();
 
     /** Number of records that wait because of an outage. */
     private int stoppedByOutage;
@@ -255,13 +257,13 @@ final class FailedRecordTracker {
     /** Marks the records of a failed batch, so that the lane retries them one by one. */
     void batchFailed(List<BufferedRecord> batch, Throwable failure) {
         Throwable thrown = WrappedThrowable.unwrap(failure);
-        LOG.warn(
-                "{}: could not process a batch of {} records that starts at {}; trying them one by one. Reason: {}",
-                lane,
-                batch.size(),
-                batch.get(0),
-                thrown.toString(),
-                batchStackTraces.allows(thrown.getClass()) ? thrown : null);
+        String message =
+                "{}: could not process a batch of {} records that starts at {}; trying them one by one. Reason: {}";
+        if (batchWarnings.allows(thrown.getClass())) {
+            LOG.warn(message, lane, batch.size(), batch.get(0), thrown.toString(), thrown);
+        } else {
+            LOG.debug(message, lane, batch.size(), batch.get(0), thrown.toString());
+        }
         batch.forEach(record -> record.alone = true);
     }
 
@@ -397,7 +399,10 @@ final class FailedRecordTracker {
         return earlier == null || (!earlier.equals(topic) && lane.outputTopics.exists(earlier));
     }
 
-    /** Logs an outage when it begins or its SQL state changes, and repeats the warning with the current exception. */
+    /**
+     * Logs an outage when it begins or its SQL state changes, and repeats the warning with the current exception. Does
+     * not log a short outage that directly follows a similar one.
+     */
     private void logOutage(BufferedRecord record, Throwable cause, Throwable thrown) {
         // An application uses OutageException for all systems, so only the code that throws it tells them apart.
         Object system = cause instanceof OutageException
@@ -408,11 +413,12 @@ final class FailedRecordTracker {
                 : "";
         List<Object> problem = List.of(system, sqlState, record.queue.partition.topic());
         long now = System.nanoTime();
-        if (now - nextOutageWarnings.getOrDefault(problem, now) >= 0) {
+        boolean silentForLong = !outageLogged && stoppedByOutage > 0 && now - outageSince > SHORT_OUTAGE.toNanos();
+        if (silentForLong || now - nextOutageWarnings.getOrDefault(problem, now) >= 0) {
             nextOutageWarnings.put(problem, now + OUTAGE_WARNING_INTERVAL.toNanos());
             outageLogged = true;
-            String until = cause instanceof MissingTopicException ? "for at most one minute" : "until it succeeds";
-            LOG.warn("{}: outage, {} cannot be processed now; trying again {}", lane, record, until, thrown);
+            String until = cause instanceof MissingTopicException ? " for at most one minute" : "";
+            LOG.warn("{}: outage, {} cannot be processed now; trying again{}", lane, record, until, thrown);
         }
     }
 

@@ -161,6 +161,44 @@ abstract class ProcessorLogContract extends ProcessorContract {
     }
 
     @Test
+    void aLongerOutageIsLoggedDirectlyAfterAShortOne() {
+        Topics topics = topics(1);
+        feedUniqueKeys(topics, 0, 2);
+        AtomicInteger attempts = new AtomicInteger();
+        try (CapturedLog log = new CapturedLog()) {
+            start(withLongTimeouts(withDefaults(topics)).on(topics.input(), (record, outputs) -> {
+                int attempt = attempts.incrementAndGet();
+                // The waits between these nine attempts add up to more than 3 s.
+                if (attempt != 2 && attempt < 12) {
+                    throw new ConnectException(attempt == 1 ? "the cache" : "the bank");
+                }
+                outputs.send(topics.output(), record.key(), record.value());
+            }));
+            assertCopied(topics);
+
+            assertThat(log.lines("ConnectException: the bank")).hasSize(1);
+        }
+    }
+
+    @Test
+    void batchesThatFailInARowDoNotFloodTheLog() {
+        Topics topics = topics(1);
+        feedUniqueKeys(topics, 0, 1_000);
+        try (CapturedLog log = new CapturedLog()) {
+            start(withLongTimeouts(withDefaults(topics)).onBatch(topics.input(), (records, outputs) -> {
+                if (records.size() > 1) {
+                    throw new OutageException("HTTP 429");
+                }
+                outputs.send(
+                        topics.output(), records.get(0).key(), records.get(0).value());
+            }));
+            assertCopied(topics);
+
+            assertThat(log.lines("could not process a batch")).hasSize(1);
+        }
+    }
+
+    @Test
     void aSecondOutageIsLoggedWhileTheFirstOneLasts() {
         Topics topics = topics(2);
         feedUniqueKeys(topics, 0, 1);
