@@ -246,12 +246,12 @@ final class PooledProducer extends Thread {
     }
 
     /**
-     * Tries to keep the producer, because it may only have been opening connections. A new one would have to open them
-     * again, and its batch would time out too.
+     * Tries to keep the producer, because the attempt may have timed out while the producer opened its connections. A
+     * new one would have to open them again, and its batch would time out too.
      *
-     * <p>The producer is replaced before its timed-out attempts add up to the delivery timeout. After that timeout, a
-     * record can fail while its request is still on the way. With transaction version 1, that record could become part
-     * of the next transaction.
+     * <p>The producer is not kept if its timed-out attempts and the abort could add up to the delivery timeout. After
+     * that timeout, a record can fail while its request is still on the way. With transaction version 1, that record
+     * could become part of the next transaction.
      *
      * @param start when the attempt began, in {@link System#nanoTime()}
      * @return whether this producer can commit another batch
