@@ -78,8 +78,8 @@ final class PendingBatch {
      * @param usual the duration of the producer's last transaction; a batch always has twice this time
      */
     Duration nextTurn(Duration usual) {
-        Duration doubled = Collections.max(List.of(FIRST_TURN, usual.multipliedBy(2), turn.multipliedBy(2)));
-        turn = Collections.min(List.of(doubled, deadline.limit()));
+        Duration doubled = Collections.min(List.of(turn.multipliedBy(2), deadline.limit()));
+        turn = Collections.max(List.of(FIRST_TURN, usual.multipliedBy(2), doubled));
         return turn;
     }
 

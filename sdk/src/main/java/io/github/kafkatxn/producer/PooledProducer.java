@@ -1,7 +1,6 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.RecordParts;
-import io.github.kafkatxn.internal.client.Timeouts;
 import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Action;
@@ -14,7 +13,6 @@ import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import io.github.resilience4j.core.IntervalFunction;
 import java.time.Duration;
-import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
@@ -32,7 +30,12 @@ import org.slf4j.LoggerFactory;
 final class PooledProducer extends Thread {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionPool.class);
     private static final Duration CLOSE_AFTER_FAILURE = Duration.ofSeconds(1);
-    private static final Duration ABORT_AFTER_TIMEOUT = Duration.ofSeconds(1);
+    /**
+     * How long a producer waits for its records after the deadline of their call. If they arrive, it aborts them and
+     * keeps its connections. A new producer would have to open the connections again, and could miss the next deadline
+     * too.
+     */
+    private static final Duration LATE_DELIVERY = Duration.ofSeconds(1);
 
     /** On a slow cluster, init() can need several calls. A new client would lose the progress of the earlier ones. */
     private static final int INITS_PER_CLIENT = 8;
@@ -48,8 +51,6 @@ final class PooledProducer extends Thread {
             IntervalFunction.ofExponentialRandomBackoff(20, 2, 0.2, LONGEST_PAUSE_MILLIS);
     private volatile TransactionalProducer<byte[], byte[]> producer;
     private int failures;
-    /** The total duration of the attempts that have timed out with the current producer. */
-    private Duration timedOutAttempts = Duration.ZERO;
 
     /** How long the last committed transaction took. */
     private Duration lastDuration = Duration.ZERO;
@@ -119,7 +120,6 @@ final class PooledProducer extends Thread {
         if (!queue.isStopped()) {
             producer.close(CLOSE_AFTER_FAILURE);
             producer = create();
-            timedOutAttempts = Duration.ZERO;
         }
     }
 
@@ -204,18 +204,20 @@ final class PooledProducer extends Thread {
         }
         Transaction<byte[], byte[]> transaction = begun.orElseThrow();
         Deadline delivery = unknown == null ? batch.deadline : UnknownPartition.waitWithin(batch.deadline);
+        Deadline arrival = unknown == null ? Deadline.in(delivery.remaining().plus(LATE_DELIVERY)) : delivery;
         Duration turn = batch.nextTurn(lastDuration);
         TxnError failure = null;
         RecordParts division = batch.mayHaveTooLargeRecord
                 ? RecordParts.afterTimeout(settings.properties())
                 : RecordParts.forFirstAttempt();
-        for (var parts = division.divide(batch.records).iterator(); parts.hasNext() && failure == null; ) {
-            Deadline endOfTurn = delivery.within(turn);
+        for (var parts = division.divide(batch.records).iterator();
+                parts.hasNext() && failure == null && !batch.isDone(); ) {
+            Deadline endOfTurn = arrival.within(turn);
             transaction.sendAll(parts.next(), delivery);
             if (transaction.failure().isEmpty()) {
                 batch.metadataArrived();
             }
-            failure = transaction.awaitDelivery(delivery, endOfTurn, queue::hasWaiting);
+            failure = transaction.awaitDelivery(arrival, endOfTurn, queue::hasWaiting);
         }
         TxnError missing = failure == null || unknown == null ? null : unknown.errorIfMissing();
         if (missing != null) {
@@ -233,34 +235,16 @@ final class PooledProducer extends Thread {
             }
             inDoubt = failure.inDoubt();
         }
+        // With transaction version 1, a late record could become part of the next transaction of this producer.
         boolean late = failure != null && (inDoubt || failure.cause() instanceof TimeoutException);
-        boolean split = late && RecordParts.hasSplitBatches(producer.metrics());
-        batch.mayHaveTooLargeRecord |= split;
+        batch.mayHaveTooLargeRecord |= late && RecordParts.hasSplitBatches(producer.metrics());
         boolean aborted = !late && transaction.abort().isSuccess();
         if (inDoubt && failure != null) {
             batch.complete(PendingBatch.inDoubt(Operation.COMMIT, failure.cause()));
         } else if (failure != null) {
             notCommitted(batch, failure);
         }
-        return late ? !inDoubt && !split && abortAfterTimeout(transaction, start) : aborted;
-    }
-
-    /**
-     * Tries to keep the producer, because the attempt may have timed out while the producer opened its connections. A
-     * new one would have to open them again, and its batch would time out too.
-     *
-     * <p>The producer is not kept if its timed-out attempts and the abort could add up to the delivery timeout. After
-     * that timeout, a record can fail while its request is still on the way. With transaction version 1, that record
-     * could become part of the next transaction.
-     *
-     * @param start when the attempt began, in {@link System#nanoTime()}
-     * @return whether this producer can commit another batch
-     */
-    private boolean abortAfterTimeout(Transaction<?, ?> transaction, long start) {
-        timedOutAttempts = timedOutAttempts.plusNanos(System.nanoTime() - start);
-        long deliveryTimeout = Timeouts.millis(settings.properties(), ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG);
-        return timedOutAttempts.plus(ABORT_AFTER_TIMEOUT).toMillis() < deliveryTimeout
-                && transaction.abort(Deadline.in(ABORT_AFTER_TIMEOUT)).isSuccess();
+        return aborted;
     }
 
     /** {@return why the transaction was not committed, or null} Repeats an unanswered commit. */

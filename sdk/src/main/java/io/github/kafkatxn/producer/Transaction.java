@@ -281,12 +281,8 @@ public final class Transaction<K, V> {
      *     Never {@link TxnResult.Abortable}
      */
     public TxnResult<TransactionStats> abort() {
-        return abort(core.deadline());
-    }
-
-    TxnResult<TransactionStats> abort(Deadline deadline) {
         TxnError refused = end.abortedByCommit() ? null : refusal(Operation.ABORT);
-        return refused != null ? TxnResult.failure(refused) : end.abort(deadline);
+        return refused != null ? TxnResult.failure(refused) : end.abort(core.deadline());
     }
 
     /** {@return the first failure of this transaction, if there is one} Any thread may call this. */
