@@ -8,11 +8,8 @@ import io.github.kafkatxn.processor.OutputTopics.NoAnswerException;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.TransformWorker.WrappedThrowable;
 import java.io.IOException;
-import java.sql.SQLException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
@@ -40,11 +37,6 @@ final class FailedRecordTracker {
 
     private static final Duration FIRST_OUTAGE_RETRY = Duration.ofMillis(50);
     private static final Duration LONGEST_OUTAGE_RETRY = Duration.ofSeconds(2);
-    private static final Duration OUTAGE_WARNING_INTERVAL = Duration.ofMinutes(5);
-    /** A rate limit can cause many short outages per second. */
-    private static final Duration WARNING_PAUSE_AFTER_OUTAGE = Duration.ofSeconds(10);
-
-    private static final Duration SHORT_OUTAGE = Duration.ofSeconds(2);
 
     /** Above the default of maxAttempts, so that a record that becomes a dead letter causes only one warning. */
     private static final int ATTEMPTS_BEFORE_WARNING = 5;
@@ -62,13 +54,7 @@ final class FailedRecordTracker {
     /** Number of records that wait because of an outage. */
     private int stoppedByOutage;
 
-    /**
-     * When the log may next name each system and input topic, in {@link System#nanoTime()}. Two systems may be
-     * unavailable at once.
-     */
-    private final Map<List<Object>, Long> nextOutageWarnings = new HashMap<>();
-
-    private boolean outageLogged;
+    private final OutageLog outageLog;
     private long outageSince;
     private boolean closed;
 
@@ -82,6 +68,7 @@ final class FailedRecordTracker {
         this.lane = lane;
         this.settings = lane.settings;
         this.transforms = lane.transforms;
+        this.outageLog = new OutageLog(lane);
     }
 
     /**
@@ -259,7 +246,8 @@ final class FailedRecordTracker {
         Throwable thrown = WrappedThrowable.unwrap(failure);
         String message =
                 "{}: could not process a batch of {} records that starts at {}; trying them one by one. Reason: {}";
-        if (batchWarnings.allows(thrown.getClass())) {
+        if (batchWarnings.allows(
+                List.of(thrown.getClass(), batch.get(0).queue.partition.topic()))) {
             LOG.warn(message, lane, batch.size(), batch.get(0), thrown.toString(), thrown);
         } else {
             LOG.debug(message, lane, batch.size(), batch.get(0), thrown.toString());
@@ -296,6 +284,7 @@ final class FailedRecordTracker {
     void outageWaitEnded(BufferedRecord record) {
         if (record.outageAttempts > 0) {
             record.outageAttempts = 0;
+            outageLog.waitEnded(record);
             outageWaitEnded(1);
         }
     }
@@ -357,7 +346,7 @@ final class FailedRecordTracker {
     }
 
     private synchronized void waitForEndOfOutage(BufferedRecord record, Throwable cause, Throwable thrown) {
-        logOutage(record, cause, thrown);
+        outageLog.failed(record, cause, thrown);
         if (record.outageAttempts++ == 0 && stoppedByOutage++ == 0) {
             outageSince = System.nanoTime();
             lane.notifyListeners(listener -> listener.onOutageStarted(lane.number, cause));
@@ -399,29 +388,6 @@ final class FailedRecordTracker {
         return earlier == null || (!earlier.equals(topic) && lane.outputTopics.exists(earlier));
     }
 
-    /**
-     * Logs an outage when it begins or its SQL state changes, and repeats the warning with the current exception. Does
-     * not log a short outage that directly follows a similar one.
-     */
-    private void logOutage(BufferedRecord record, Throwable cause, Throwable thrown) {
-        // An application uses OutageException for all systems, so only the code that throws it tells them apart.
-        Object system = cause instanceof OutageException
-                ? Stream.of(cause.getStackTrace()).limit(3).toList()
-                : cause.getClass();
-        String sqlState = Causes.find(thrown, SQLException.class::isInstance) instanceof SQLException sql
-                ? String.valueOf(sql.getSQLState())
-                : "";
-        List<Object> problem = List.of(system, sqlState, record.queue.partition.topic());
-        long now = System.nanoTime();
-        boolean silentForLong = !outageLogged && stoppedByOutage > 0 && now - outageSince > SHORT_OUTAGE.toNanos();
-        if (silentForLong || now - nextOutageWarnings.getOrDefault(problem, now) >= 0) {
-            nextOutageWarnings.put(problem, now + OUTAGE_WARNING_INTERVAL.toNanos());
-            outageLogged = true;
-            String until = cause instanceof MissingTopicException ? " for at most one minute" : "";
-            LOG.warn("{}: outage, {} cannot be processed now; trying again{}", lane, record, until, thrown);
-        }
-    }
-
     /** Like {@link TransformQueue#retryLater}, but also reports the number of waiting records. */
     void retryLater(BufferedRecord record, Duration delay, boolean outage) {
         transforms.retryLater(record, delay, outage);
@@ -437,16 +403,8 @@ final class FailedRecordTracker {
     private synchronized void outageWaitEnded(int records) {
         stoppedByOutage -= records;
         if (stoppedByOutage == 0) {
-            long soon = System.nanoTime() + WARNING_PAUSE_AFTER_OUTAGE.toNanos();
-            nextOutageWarnings.replaceAll((problem, next) -> next - soon > 0 ? soon : next);
             Duration duration = Duration.ofNanos(System.nanoTime() - outageSince);
-            if (outageLogged && !lane.isStopping()) {
-                LOG.info(
-                        "{}: no record waits for the end of the outage any more; it started {} ms ago",
-                        lane,
-                        duration.toMillis());
-            }
-            outageLogged = false;
+            outageLog.ended(duration);
             lane.notifyListeners(listener -> listener.onOutageEnded(lane.number, duration));
         }
     }

@@ -161,12 +161,16 @@ abstract class ProcessorLogContract extends ProcessorContract {
     }
 
     @Test
-    void aLongerOutageIsLoggedDirectlyAfterAShortOne() {
-        Topics topics = topics(1);
+    void aLongerOutageIsLoggedDirectlyAfterAShortOneWhileAnotherPartitionWaits() {
+        Topics topics = topics(2);
         feedUniqueKeys(topics, 0, 2);
+        feedUniqueKeys(topics, 1, 1);
         AtomicInteger attempts = new AtomicInteger();
         try (CapturedLog log = new CapturedLog()) {
             start(withLongTimeouts(withDefaults(topics)).on(topics.input(), (record, outputs) -> {
+                if (record.partition() == 1 && attempts.get() < 12) {
+                    throw new SocketTimeoutException("the shop");
+                }
                 int attempt = attempts.incrementAndGet();
                 // The waits between these nine attempts add up to more than 3 s.
                 if (attempt != 2 && attempt < 12) {
