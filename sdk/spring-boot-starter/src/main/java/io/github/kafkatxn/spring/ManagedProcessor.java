@@ -116,14 +116,14 @@ public final class ManagedProcessor {
      * Stops the processor if it runs, and starts a new one. Waits at most for {@code shutdown-timeout} and
      * {@code preflight-timeout}.
      *
-     * @throws IllegalStateException if the application context does not run
+     * @throws IllegalStateException if the application context is not running
      * @throws IllegalArgumentException if a setting is not valid; the old processor then continues
      */
     public void restart() {
         locked(() -> {
             if (!contextRunning) {
                 throw new IllegalStateException(
-                        "cannot start the processor " + name + ": the application context does not run");
+                        "cannot start the processor " + name + ": the application context is not running");
             }
             try {
                 CompletableFuture.runAsync(this::replaceProcessor, this::startThread)

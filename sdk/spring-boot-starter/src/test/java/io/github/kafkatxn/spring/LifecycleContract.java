@@ -71,7 +71,7 @@ abstract class LifecycleContract {
 
             context.stop();
             assertThat(payments(context).state()).isEqualTo(State.STOPPED);
-            assertThatThrownBy(payments(context)::restart).hasMessageContaining("context does not run");
+            assertThatThrownBy(payments(context)::restart).hasMessageContaining("context is not running");
             shop.produce(shop.orders, "2");
             context.start();
 
