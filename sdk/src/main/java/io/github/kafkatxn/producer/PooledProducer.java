@@ -13,6 +13,8 @@ import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import io.github.resilience4j.core.IntervalFunction;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
@@ -31,15 +33,16 @@ final class PooledProducer extends Thread {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionPool.class);
     private static final Duration CLOSE_AFTER_FAILURE = Duration.ofSeconds(1);
     /**
-     * How long a producer waits for its records after the deadline of their call. If they arrive, it aborts them and
-     * keeps its connections. A new producer would have to open the connections again, and could miss the next deadline
-     * too.
+     * How long a producer waits for its records after the deadline of their call. If they arrive, it aborts the
+     * transaction and keeps its connections. A new producer would have to open the connections again, and could miss
+     * the next deadline too.
      */
     private static final Duration LATE_DELIVERY = Duration.ofSeconds(1);
 
     /** On a slow cluster, init() can need several calls. A new client would lose the progress of the earlier ones. */
     private static final int INITS_PER_CLIENT = 8;
 
+    private static final Duration LONGEST_MISSED_TURN = Duration.ofSeconds(2);
     private static final long LONGEST_PAUSE_MILLIS = 200;
     private static final int MOST_IDLE_PAUSES = 150;
 
@@ -54,6 +57,11 @@ final class PooledProducer extends Thread {
 
     /** How long the last committed transaction took. */
     private Duration lastDuration = Duration.ZERO;
+    /**
+     * The turn of the last attempt that has timed out since the last commit. The next turn is longer even for another
+     * batch, because the new producer may need that time to open its connections.
+     */
+    private Duration missedTurn = Duration.ZERO;
 
     PooledProducer(BatchQueue queue, ProducerSettings settings) {
         super("kafka-txn-pool | " + settings.transactionalId());
@@ -205,7 +213,7 @@ final class PooledProducer extends Thread {
         Transaction<byte[], byte[]> transaction = begun.orElseThrow();
         Deadline delivery = unknown == null ? batch.deadline : UnknownPartition.waitWithin(batch.deadline);
         Deadline arrival = unknown == null ? Deadline.in(delivery.remaining().plus(LATE_DELIVERY)) : delivery;
-        Duration turn = batch.nextTurn(lastDuration);
+        Duration turn = batch.nextTurn(Collections.max(List.of(lastDuration, missedTurn)));
         TxnError failure = null;
         RecordParts division = batch.mayHaveTooLargeRecord
                 ? RecordParts.afterTimeout(settings.properties())
@@ -225,6 +233,9 @@ final class PooledProducer extends Thread {
             batch.reject(missing);
             return false;
         }
+        if (failure == null && batch.deadline.hasPassed()) {
+            queue.late(batch);
+        }
         boolean inDoubt = false;
         if (failure == null && batch.startCommit(producer.listeners)) {
             failure = commitUntilDeadline(transaction, batch);
@@ -238,6 +249,7 @@ final class PooledProducer extends Thread {
         // With transaction version 1, a late record could become part of the next transaction of this producer.
         boolean late = failure != null && (inDoubt || failure.cause() instanceof TimeoutException);
         batch.mayHaveTooLargeRecord |= late && RecordParts.hasSplitBatches(producer.metrics());
+        missedTurn = late ? Collections.min(List.of(turn, LONGEST_MISSED_TURN)) : missedTurn;
         boolean aborted = !late && transaction.abort().isSuccess();
         if (inDoubt && failure != null) {
             batch.complete(PendingBatch.inDoubt(Operation.COMMIT, failure.cause()));
@@ -262,6 +274,7 @@ final class PooledProducer extends Thread {
 
     private void committed(PendingBatch batch) {
         failures = 0;
+        missedTurn = Duration.ZERO;
         queue.committed(batch);
         if (!batch.complete(new BatchResult.Committed())) {
             LOG.warn(

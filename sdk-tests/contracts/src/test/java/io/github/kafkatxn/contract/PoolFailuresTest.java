@@ -20,7 +20,10 @@ import io.github.kafkatxn.result.BatchResult.NotCommitted;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -92,21 +95,59 @@ class PoolFailuresTest extends ProducerContract {
         }
     }
 
-    /** If the pool replaced the producer after each timeout, no producer would ever have its connections. */
-    @Test
-    void callsSucceedAlthoughOpeningAConnectionTakesLongerThanTheirTimeout() {
+    /** Each new producer must open its connections again, so the pool must not replace all producers too early. */
+    @ParameterizedTest
+    @CsvSource({"700, 500, 0", "1200, 5000, 8"})
+    void callsSucceedAlthoughOpeningAConnectionIsSlow(int connectMillis, int timeoutMillis, int otherCallers) {
         try (ReferenceCluster kafka =
                 ReferenceCluster.start(ClusterSettings.builder().nodes(6).build())) {
             kafka.createTopics("out:6");
-            kafka.faults().on(ApiKey.API_VERSIONS).everyTime().delay(Duration.ofMillis(700));
+            kafka.faults().on(ApiKey.API_VERSIONS).everyTime().delay(Duration.ofMillis(connectMillis));
             try (TransactionPool<String, String> pool =
                     pool(defaults().bootstrapServers(kafka.bootstrapServers()), 1)) {
-                TransactionPool.BatchCode<String, String, RuntimeException> toEachNode = batch -> IntStream.range(0, 6)
-                        .forEach(partition -> batch.send(new ProducerRecord<>("out", partition, "key", "value")));
+                Callable<BatchResult> toEachNode = () -> pool.run(
+                        Duration.ofMillis(timeoutMillis),
+                        batch -> IntStream.range(0, 6)
+                                .forEach(partition ->
+                                        batch.send(new ProducerRecord<>("out", partition, "key", "value"))));
+                repeatUntilClosed(otherCallers, toEachNode);
 
-                eventually("a commit").until(() -> pool.run(Duration.ofMillis(500), toEachNode) instanceof Committed);
+                eventually("a commit").until(() -> toEachNode.call() instanceof Committed);
             }
         }
+    }
+
+    @Test
+    void aTopicWhoseRecordsArriveShortlyAfterTheDeadlineDoesNotOccupyAllProducers() {
+        try (ReferenceCluster kafka = ReferenceCluster.start()) {
+            kafka.createTopics("out", "slow");
+            FaultRule slow =
+                    kafka.faults().on(ApiKey.PRODUCE).topic("slow").everyTime().delay(Duration.ofMillis(900));
+            try (TransactionPool<String, String> pool =
+                    pool(defaults().bootstrapServers(kafka.bootstrapServers()), 2)) {
+                Duration timeout = Duration.ofMillis(500);
+                repeatUntilClosed(8, () -> send(pool, timeout, "slow", "x"));
+                slow.awaitHits(4);
+
+                eventually("20 commits in a row")
+                        .until(() -> IntStream.range(0, 20)
+                                .allMatch(call -> send(pool, timeout, "out", "a") instanceof Committed));
+            }
+        }
+    }
+
+    /** Starts threads that repeat a call. The call throws an exception when its pool is closed. */
+    @SuppressWarnings("FutureReturnValueIgnored")
+    private static void repeatUntilClosed(int threads, Callable<BatchResult> call) {
+        ExecutorService callers = Executors.newCachedThreadPool();
+        for (int i = 0; i < threads; i++) {
+            callers.submit(() -> {
+                while (true) {
+                    call.call();
+                }
+            });
+        }
+        callers.shutdown();
     }
 
     /** Returns when the call waits for its result, or has ended. */
