@@ -209,9 +209,13 @@ final class Settings {
         require(
                 session > heartbeat,
                 "session.timeout.ms=" + session + " must be above heartbeat.interval.ms=" + heartbeat);
+        int request = number(parsed, ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG);
+        int wait = number(parsed, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG);
+        require(request > 0, "request.timeout.ms=0 must be at least 1");
         require(
-                number(parsed, ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG) > 0,
-                "request.timeout.ms=0 must be at least 1");
+                request > wait || number(parsed, ConsumerConfig.FETCH_MIN_BYTES_CONFIG) <= 1,
+                "request.timeout.ms=" + request + " must be above fetch.max.wait.ms=" + wait
+                        + ". Otherwise the consumer receives no records while they are smaller than fetch.min.bytes in total");
         ProducerSettings producer = producer(builder);
         Object servers = builder.consumerProperties.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG);
         Object producerServers = builder.producerProperties.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG);

@@ -50,6 +50,11 @@ class ProcessorBuilderTest {
                                 .consumerProperty("fetch.max.wait.ms", 15_000)
                                 .consumerProperty("request.timeout.ms", 15_000),
                         "must be above fetch.max.wait.ms=15000"),
+                Arguments.of(
+                        builder(servers)
+                                .consumerProperty("fetch.max.wait.ms", 35_000)
+                                .consumerProperty("fetch.min.bytes", 100_000),
+                        "must be above fetch.max.wait.ms=35000"),
                 Arguments.of(shareBuilder().consumerProperty("share.acknowledgement.mode", "implicit"), "not possible"),
                 Arguments.of(shareBuilder().consumerProperty("fetch.max.bytes", 0), "at least 1 in a share group"),
                 Arguments.of(builder(servers).consumerProperty("receive.buffer.bytes", 0), "at least 1, or -1"),
