@@ -11,7 +11,7 @@ public class OutageException extends RuntimeException {
     /**
      * Reports an outage.
      *
-     * @param message what has failed; the log contains it
+     * @param message what has failed, for the log
      */
     public OutageException(String message) {
         super(message);
@@ -20,7 +20,7 @@ public class OutageException extends RuntimeException {
     /**
      * Reports an outage with its cause.
      *
-     * @param message what has failed; the log contains it
+     * @param message what has failed, for the log
      * @param cause the exception behind it
      */
     public OutageException(String message, Throwable cause) {

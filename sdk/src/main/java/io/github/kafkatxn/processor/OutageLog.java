@@ -4,6 +4,7 @@ import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 final class OutageLog {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
-    /** The time between two warnings while the record of the first warning still waits. */
+    /** The time between two warnings while the record that the last warning names is still waiting. */
     private static final Duration SAME_OUTAGE_INTERVAL = Duration.ofMinutes(5);
     /** The time between the warnings about two short outages. */
     private static final Duration SHORT_OUTAGE_INTERVAL = Duration.ofSeconds(10);
@@ -29,9 +30,11 @@ final class OutageLog {
      * The last warning about a problem.
      *
      * @param time in {@link System#nanoTime()}
+     * @param message the message of the exception
      * @param waiting the record that the warning names, while it waits
      */
-    private record Warning(long time, @Nullable BufferedRecord waiting) {}
+    private record Warning(
+            long time, String message, @Nullable BufferedRecord waiting) {}
 
     private final Lane lane;
     private final Map<List<Object>, Warning> warnings = new HashMap<>();
@@ -56,18 +59,25 @@ final class OutageLog {
                 : "";
         List<Object> problem = List.of(system, sqlState, record.queue.partition.topic());
         long now = System.nanoTime();
+        String message = String.valueOf(cause.getMessage());
         Warning last = warnings.get(problem);
-        if (last == null || now - last.time() > interval(last, record, now).toNanos()) {
-            warnings.put(problem, new Warning(now, record));
+        if (last == null
+                || now - last.time() > interval(last, record, message, now).toNanos()) {
+            warnings.put(problem, new Warning(now, message, record));
             loggedCurrentOutage = true;
             String limit = cause instanceof MissingTopicException ? " for at most one minute" : "";
             LOG.warn("{}: outage, {} cannot be processed now; trying again{}", lane, record, limit, thrown);
         }
     }
 
-    private static Duration interval(Warning last, BufferedRecord record, long now) {
-        if (last.waiting() != null) {
-            return SAME_OUTAGE_INTERVAL;
+    private static Duration interval(Warning last, BufferedRecord record, String message, long now) {
+        BufferedRecord waiting = last.waiting();
+        if (waiting != null) {
+            // Another message may name another system. It may also differ at each attempt, so the interval grows.
+            Duration growing = SHORT_OUTAGE_INTERVAL.plusNanos(last.time() - waiting.waitingSince);
+            return message.equals(last.message())
+                    ? SAME_OUTAGE_INTERVAL
+                    : Collections.min(List.of(growing, SAME_OUTAGE_INTERVAL));
         }
         boolean isShort = record.outageAttempts == 0 || now - record.waitingSince < SHORT_OUTAGE.toNanos();
         return isShort ? SHORT_OUTAGE_INTERVAL : SHORT_OUTAGE;
@@ -75,14 +85,15 @@ final class OutageLog {
 
     /** This record no longer waits for the end of an outage. */
     synchronized void waitEnded(BufferedRecord record) {
-        warnings.replaceAll((problem, last) -> last.waiting() == record ? new Warning(last.time(), null) : last);
+        warnings.replaceAll(
+                (problem, last) -> last.waiting() == record ? new Warning(last.time(), last.message(), null) : last);
     }
 
     /** No record of the lane waits any more. */
     synchronized void ended(Duration duration) {
         if (loggedCurrentOutage && !lane.isStopping()) {
             LOG.info(
-                    "{}: no record waits for the end of the outage any more; the outage started {} ms ago",
+                    "{}: no record is waiting because of an outage now; the outage started {} ms ago",
                     lane,
                     duration.toMillis());
         }

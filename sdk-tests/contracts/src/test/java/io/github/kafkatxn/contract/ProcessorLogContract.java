@@ -185,6 +185,21 @@ abstract class ProcessorLogContract extends ProcessorContract {
     }
 
     @Test
+    void anotherMessageOfAWaitingRecordIsLogged() {
+        Topics topics = topics(1);
+        feedUniqueKeys(topics, 0, 1);
+        AtomicInteger attempts = new AtomicInteger();
+        try (CapturedLog log = new CapturedLog()) {
+            start(withLongTimeouts(withDefaults(topics)).on(topics.input(), (record, outputs) -> {
+                throw new ConnectException(attempts.incrementAndGet() == 1 ? "the cache" : "the bank");
+            }));
+
+            eventually("the second warning")
+                    .until(() -> !log.lines("ConnectException: the bank").isEmpty());
+        }
+    }
+
+    @Test
     void batchesThatFailInARowDoNotFloodTheLog() {
         Topics topics = topics(1);
         feedUniqueKeys(topics, 0, 1_000);
