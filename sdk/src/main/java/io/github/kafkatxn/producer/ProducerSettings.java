@@ -131,7 +131,7 @@ public final class ProducerSettings {
         return transactionalId;
     }
 
-    /** {@return the properties for {@code KafkaProducer}, without serializers} */
+    /** {@return the properties for {@code KafkaProducer}, with the defaults of this library} */
     public Map<String, Object> properties() {
         return properties;
     }
