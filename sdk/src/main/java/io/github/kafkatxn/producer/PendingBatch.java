@@ -75,7 +75,7 @@ final class PendingBatch {
      * Returns how long a producer may be busy with this batch while others wait. Each attempt has twice the time of the
      * last one, so that slow brokers can receive a large batch.
      *
-     * @param usual how long the producer has recently needed; a batch always has twice this time
+     * @param usual the expected duration of a transaction; a batch always has twice this time
      */
     Duration nextTurn(Duration usual) {
         Duration doubled = Collections.min(List.of(turn.multipliedBy(2), deadline.limit()));
@@ -275,7 +275,7 @@ final class PendingBatch {
         }
         return isMissingTopic(lastFailure)
                 ? "create the topic, or correct its name; then make the same call again."
-                : "make the same call again; if this happens often, increase the timeout of run().";
+                : "make the same call again; if this happens often, check the brokers, or increase the timeout of run().";
     }
 
     private static String describe(Throwable why) {

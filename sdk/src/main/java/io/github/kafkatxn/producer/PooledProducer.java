@@ -42,7 +42,11 @@ final class PooledProducer extends Thread {
     /** On a slow cluster, init() can need several calls. A new client would lose the progress of the earlier ones. */
     private static final int INITS_PER_CLIENT = 8;
 
-    private static final Duration LONGEST_MISSED_TURN = Duration.ofSeconds(2);
+    /**
+     * After a timeout, the pool expects a transaction to take this long, because the new producer opens connections.
+     */
+    private static final Duration CONNECTING = Duration.ofSeconds(1);
+
     private static final long LONGEST_PAUSE_MILLIS = 200;
     private static final int MOST_IDLE_PAUSES = 150;
 
@@ -57,11 +61,8 @@ final class PooledProducer extends Thread {
 
     /** How long the last committed transaction took. */
     private Duration lastDuration = Duration.ZERO;
-    /**
-     * The turn of the last attempt that has timed out since the last commit. The next turn is longer even for another
-     * batch, because the new producer may need that time to open its connections.
-     */
-    private Duration missedTurn = Duration.ZERO;
+    /** Whether an attempt has timed out since the last commit. */
+    private boolean timedOut;
 
     PooledProducer(BatchQueue queue, ProducerSettings settings) {
         super("kafka-txn-pool | " + settings.transactionalId());
@@ -213,7 +214,7 @@ final class PooledProducer extends Thread {
         Transaction<byte[], byte[]> transaction = begun.orElseThrow();
         Deadline delivery = unknown == null ? batch.deadline : UnknownPartition.waitWithin(batch.deadline);
         Deadline arrival = unknown == null ? Deadline.in(delivery.remaining().plus(LATE_DELIVERY)) : delivery;
-        Duration turn = batch.nextTurn(Collections.max(List.of(lastDuration, missedTurn)));
+        Duration turn = batch.nextTurn(timedOut ? Collections.max(List.of(lastDuration, CONNECTING)) : lastDuration);
         TxnError failure = null;
         RecordParts division = batch.mayHaveTooLargeRecord
                 ? RecordParts.afterTimeout(settings.properties())
@@ -249,7 +250,7 @@ final class PooledProducer extends Thread {
         // With transaction version 1, a late record could become part of the next transaction of this producer.
         boolean late = failure != null && (inDoubt || failure.cause() instanceof TimeoutException);
         batch.mayHaveTooLargeRecord |= late && RecordParts.hasSplitBatches(producer.metrics());
-        missedTurn = late ? Collections.min(List.of(turn, LONGEST_MISSED_TURN)) : missedTurn;
+        timedOut |= late;
         boolean aborted = !late && transaction.abort().isSuccess();
         if (inDoubt && failure != null) {
             batch.complete(PendingBatch.inDoubt(Operation.COMMIT, failure.cause()));
@@ -274,7 +275,7 @@ final class PooledProducer extends Thread {
 
     private void committed(PendingBatch batch) {
         failures = 0;
-        missedTurn = Duration.ZERO;
+        timedOut = false;
         queue.committed(batch);
         if (!batch.complete(new BatchResult.Committed())) {
             LOG.warn(
