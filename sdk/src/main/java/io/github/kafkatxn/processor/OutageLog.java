@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,7 +31,7 @@ final class OutageLog {
      * The last warning about a problem.
      *
      * @param time in {@link System#nanoTime()}
-     * @param message the message of the exception
+     * @param message the messages of the exception and its causes
      * @param waiting the record that the warning names, while it waits
      */
     private record Warning(
@@ -59,7 +60,7 @@ final class OutageLog {
                 : "";
         List<Object> problem = List.of(system, sqlState, record.queue.partition.topic());
         long now = System.nanoTime();
-        String message = String.valueOf(cause.getMessage());
+        String message = Causes.of(thrown).map(Throwable::getMessage).collect(Collectors.joining("\n"));
         Warning last = warnings.get(problem);
         if (last == null
                 || now - last.time() > interval(last, record, message, now).toNanos()) {
@@ -92,10 +93,7 @@ final class OutageLog {
     /** No record of the lane waits any more. */
     synchronized void ended(Duration duration) {
         if (loggedCurrentOutage && !lane.isStopping()) {
-            LOG.info(
-                    "{}: no record is waiting because of an outage now; the outage started {} ms ago",
-                    lane,
-                    duration.toMillis());
+            LOG.info("{}: the outage that started {} ms ago no longer delays any record", lane, duration.toMillis());
         }
         loggedCurrentOutage = false;
     }

@@ -10,6 +10,7 @@ import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.sql.SQLException;
@@ -191,11 +192,12 @@ abstract class ProcessorLogContract extends ProcessorContract {
         AtomicInteger attempts = new AtomicInteger();
         try (CapturedLog log = new CapturedLog()) {
             start(withLongTimeouts(withDefaults(topics)).on(topics.input(), (record, outputs) -> {
-                throw new ConnectException(attempts.incrementAndGet() == 1 ? "the cache" : "the bank");
+                String system = attempts.incrementAndGet() == 1 ? "the cache" : "the bank";
+                throw new IOException(system, new ConnectException("Connection refused"));
             }));
 
             eventually("the second warning")
-                    .until(() -> !log.lines("ConnectException: the bank").isEmpty());
+                    .until(() -> !log.lines("IOException: the bank").isEmpty());
         }
     }
 
