@@ -215,7 +215,7 @@ final class Settings {
         require(
                 request > wait || number(parsed, ConsumerConfig.FETCH_MIN_BYTES_CONFIG) <= 1,
                 "request.timeout.ms=" + request + " must be above fetch.max.wait.ms=" + wait
-                        + ". Otherwise the consumer receives no records while they are smaller than fetch.min.bytes in total");
+                        + ". Otherwise each fetch times out until the broker has at least fetch.min.bytes of new records");
         ProducerSettings producer = producer(builder);
         Object servers = builder.consumerProperties.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG);
         Object producerServers = builder.producerProperties.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG);
