@@ -81,7 +81,7 @@ final class BatchQueue {
     /** Not synchronized, because the caller holds the lock of its batch. */
     private String whyItWaits(PendingBatch batch) {
         return connected.get() == 0
-                ? "no producer was connected to bootstrap.servers=" + servers
+                ? "the batch waited for a new producer to connect to bootstrap.servers=" + servers
                 : "the batch waited for " + (batch.isNew() ? "a free producer" : "its next attempt");
     }
 

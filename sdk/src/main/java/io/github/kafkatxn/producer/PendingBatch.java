@@ -75,7 +75,7 @@ final class PendingBatch {
      * Returns how long a producer may be busy with this batch while others wait. Each attempt has twice the time of the
      * last one, so that slow brokers can receive a large batch.
      *
-     * @param usual the expected duration of a transaction; a batch always has twice this time
+     * @param usual the expected duration of a transaction; a batch always has at least twice this time
      */
     Duration nextTurn(Duration usual) {
         Duration doubled = Collections.min(List.of(turn.multipliedBy(2), deadline.limit()));

@@ -294,7 +294,9 @@ final class PooledProducer extends Thread {
         if (failure.cause() instanceof TimeoutException || failure.cause() instanceof InterruptException) {
             queue.late(batch);
         }
-        if (!batch.isDone()) {
+        // The interrupt comes from the pool, so the caller must not receive it as the reason.
+        boolean interruptedAtDeadline = failure.cause() instanceof InterruptException && batch.deadline.hasPassed();
+        if (!batch.isDone() && !interruptedAtDeadline) {
             batch.failed(failure);
             LOG.info("{}: sending a batch again: {}", settings.transactionalId(), failure.description());
             queue.pause(backoff.apply(++failures));

@@ -134,7 +134,7 @@ class TransactionPoolTest {
                 message = pool.run(Duration.ofMillis(100), batch -> batch.send(new ProducerRecord<>("out", "a")))
                         .toString();
             } while (message.contains("your code")); // A busy machine can need the whole timeout for the batch.
-            assertThat(message).contains("no producer was connected to bootstrap.servers=localhost:1");
+            assertThat(message).contains("waited for a new producer to connect to bootstrap.servers=localhost:1");
         }
     }
 
