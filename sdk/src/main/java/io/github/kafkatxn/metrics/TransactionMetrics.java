@@ -49,7 +49,7 @@ import org.apache.kafka.common.TopicPartition;
  * <tr><td>{@code kafka.txn.waiting.records}</td><td>gauge</td><td></td>
  * <td>input records that wait for their next attempt</td></tr>
  * <tr><td>{@code kafka.txn.outages}</td><td>counter</td><td></td>
- * <td>outages of other systems that have started, counted by each lane</td></tr>
+ * <td>outages of other systems that have started, counted by each lane; overlapping outages count as one</td></tr>
  * <tr><td>{@code kafka.txn.outages.running}</td><td>gauge</td><td></td>
  * <td>lanes that wait for another system now</td></tr>
  * <tr><td>{@code kafka.txn.outages.duration}</td><td>timer</td><td></td>

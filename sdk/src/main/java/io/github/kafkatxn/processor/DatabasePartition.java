@@ -125,8 +125,8 @@ final class DatabasePartition {
                 position,
                 offset,
                 "The offsets of the group were reset or have expired, or Kafka has lost records and reused their"
-                        + " offsets",
-                "skip the records that the database has already applied (never after Kafka has lost records)",
+                        + " offsets. If Kafka has lost records, do not skip any records",
+                "skip the records that the database has already applied",
                 "apply the records from this offset and send their outputs, even for a second time");
     }
 

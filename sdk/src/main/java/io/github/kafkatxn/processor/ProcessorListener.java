@@ -121,7 +121,8 @@ public interface ProcessorListener {
 
     /**
      * Records cannot be processed, because another system is unavailable, an output topic does not exist, or no broker
-     * returns its metadata. The lane retries these records until they succeed or the processor stops.
+     * returns its metadata. The lane retries these records until they succeed or the processor stops. Overlapping
+     * outages of a lane cause only one call.
      *
      * <p>If you pause an {@link ExactlyOnceProcessor} here, do not wait for {@link #onOutageEnded} to resume it. It
      * does not retry during a pause, so the outage does not end.
