@@ -93,10 +93,7 @@ final class OutageLog {
     /** No record of the lane waits any more. */
     synchronized void ended(Duration duration) {
         if (loggedCurrentOutage && !lane.isStopping()) {
-            LOG.info(
-                    "{}: this lane no longer waits for the outage that started {} ms ago. The waiting records are processed or dead letters, or the lane no longer owns them",
-                    lane,
-                    duration.toMillis());
+            LOG.info("{}: this lane no longer waits for the outage that started {} ms ago", lane, duration.toMillis());
         }
         loggedCurrentOutage = false;
     }

@@ -72,7 +72,7 @@ final class ShareInput implements Input {
     private static final Duration MARKER_DELAY = Duration.ofMillis(500);
 
     private static final String REASONS =
-            " times, and no member has acknowledged it. The record may have crashed these members,"
+            " times, and no member has acknowledged it. The record may have crashed the members that received it,"
                     + " or they were restarted, lost their connection, or could not renew its lock";
 
     private record RecordId(TopicPartition partition, long offset) {
