@@ -93,7 +93,10 @@ final class OutageLog {
     /** No record of the lane waits any more. */
     synchronized void ended(Duration duration) {
         if (loggedCurrentOutage && !lane.isStopping()) {
-            LOG.info("{}: this lane no longer waits for the outage that started {} ms ago", lane, duration.toMillis());
+            LOG.info(
+                    "{}: this lane no longer waits for the end of the outage that started {} ms ago",
+                    lane,
+                    duration.toMillis());
         }
         loggedCurrentOutage = false;
     }
