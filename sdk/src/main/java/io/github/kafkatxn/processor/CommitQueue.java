@@ -311,7 +311,11 @@ final class CommitQueue {
     synchronized List<BufferedRecord> take(TransactionContents batch) throws InterruptedException {
         List<BufferedRecord> taken = new ArrayList<>();
         while (!batch.complete && !closed && !mustAbort) {
-            boolean ends = urgent || batch.isOld || batch.records.size() >= maxTransaction || hasManyOutputs();
+            boolean ends = urgent
+                    || databaseWaits()
+                    || batch.isOld
+                    || batch.records.size() >= maxTransaction
+                    || hasManyOutputs();
             long left = previousPending
                     ? CHECK_INTERVAL_NANOS
                     : ends ? 0 : intervalNanos(batch) - (System.nanoTime() - lastHandOver);
@@ -325,6 +329,16 @@ final class CommitQueue {
             }
         }
         return taken;
+    }
+
+    /** A database applies no record of a partition before its first offset is committed. */
+    private boolean databaseWaits() {
+        for (PartitionQueue queue : partitions) {
+            if (queue.hasUncommittedStart() && queue.route.databaseTransform() != null) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private long intervalNanos(TransactionContents batch) {

@@ -204,7 +204,7 @@ final class DatabaseBatch<K, V> {
     }
 
     private void failed(Exception thrown) {
-        if (thrown instanceof ConfigException) {
+        if (thrown instanceof ConfigException && !unreadable) {
             first.queue.leaving = true;
             String at = suspects.size() == 1 ? "Cannot process " + suspects.get(0) + ": " : "";
             lane.stop(StopReason.of(Kind.CONFIGURATION, at + thrown.getMessage(), thrown));

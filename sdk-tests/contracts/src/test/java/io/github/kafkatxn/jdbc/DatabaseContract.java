@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.processor.Processor;
-import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -17,7 +16,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.config.ConfigException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -146,21 +144,6 @@ abstract class DatabaseContract {
         shop.resetOffset(1);
         shop.start(shop::pay);
         shop.assertPaid("a", "b", "c");
-    }
-
-    @Test
-    void aConfigExceptionOfTheApplicationIsReportedWithItsRecordAndCause() throws Exception {
-        ConfigException wrong = new ConfigException("no key.serializer");
-        shop.order("a");
-
-        StopReason reason = shop.start((connection, order, outputs) -> {
-                    throw wrong;
-                })
-                .awaitStop(Shop.TIMEOUT)
-                .orElseThrow();
-
-        assertThat(reason.message()).contains("offset 0", "no key.serializer");
-        assertThat(reason.cause()).containsSame(wrong);
     }
 
     @Test

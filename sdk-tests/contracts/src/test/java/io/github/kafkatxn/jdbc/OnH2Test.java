@@ -40,10 +40,12 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.metrics.JmxReporter;
@@ -689,8 +691,21 @@ class OnH2Test extends DatabaseContract {
             shop.pay(connection, order, outputs);
             connection.commit();
         });
-        assertThat(Shop.stopMessage(processor)).contains("Connection.commit");
+        assertThat(Shop.stopMessage(processor)).contains("offset 0", "Connection.commit");
         assertThat(shop.applied()).isEmpty();
+    }
+
+    @Test
+    void aConfigExceptionOfTheApplicationMakesADeadLetter() throws Exception {
+        shop.order("invalid", "a");
+        shop.start((connection, order, outputs) -> {
+            if (order.value().equals("invalid")) {
+                throw new ConfigException("retention.ms", order.value());
+            }
+            shop.pay(connection, order, outputs);
+        });
+        shop.assertPaid("a");
+        assertThat(shop.valuesUntil(shop.deadLetters, "invalid")).containsExactly("invalid");
     }
 
     @Test
@@ -848,6 +863,22 @@ class OnH2Test extends DatabaseContract {
         lost.remove();
         assertThat(applied).isEmpty();
         shop.assertPaid("a");
+    }
+
+    @Test
+    void aNewPartitionDoesNotWaitForTheCommitInterval() throws Exception {
+        shop.order("a");
+        shop.start(shop.processor(shop.database, shop::pay)
+                .commitInterval(Duration.ofMinutes(4))
+                .producerProperty("transaction.timeout.ms", 600_000)
+                .consumerProperty("metadata.max.age.ms", 100));
+        shop.assertPaid("a");
+        shop.admin
+                .createPartitions(Map.of(shop.orders.name(), NewPartitions.increaseTo(3)))
+                .all()
+                .get();
+        shop.order(2, List.of("b"));
+        Shop.await(() -> shop.applied().contains("b"));
     }
 
     @Test

@@ -98,7 +98,8 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         } catch (Exception e) {
             guard.requireNoForbiddenCall();
             transaction.checkParticipants(guard.guarded);
-            throw classify(e);
+            // A ConfigException would stop the processor, but this one comes from the application.
+            throw classify(e instanceof ConfigException ? new IllegalArgumentException(e) : e);
         }
         guard.requireNoForbiddenCall();
         transaction.checkParticipants(guard.guarded);
