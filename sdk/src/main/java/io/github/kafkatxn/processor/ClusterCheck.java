@@ -187,7 +187,7 @@ final class ClusterCheck {
         }
         if (limit == settings.maxDeliveries) {
             LOG.warn(
-                    "{}: the broker can drop a failing record during a stop, because {}={} of the share group"
+                    "{}: the broker can drop a failing record if the processor stops, because {}={} of the share group"
                             + " is not above maxDeliveries. Increase that limit (see the guide share-groups.md),"
                             + " or decrease maxDeliveries",
                     settings.name,

@@ -331,7 +331,7 @@ final class CommitQueue {
         return taken;
     }
 
-    /** A database applies no record of a partition before its first offset is committed. */
+    /** The processor applies no record to a database until the group has a committed offset for the partition. */
     private boolean databaseWaits() {
         for (PartitionQueue queue : partitions) {
             if (queue.hasUncommittedStart() && queue.route.databaseTransform() != null) {

@@ -3,6 +3,7 @@ package io.github.kafkatxn.processor;
 import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.client.RecordSize;
 import io.github.kafkatxn.internal.client.SqlFailures;
+import io.github.kafkatxn.internal.client.TransformConfigException;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import java.sql.SQLException;
@@ -204,7 +205,7 @@ final class DatabaseBatch<K, V> {
     }
 
     private void failed(Exception thrown) {
-        if (thrown instanceof ConfigException && !unreadable) {
+        if (thrown instanceof TransformConfigException || (thrown instanceof ConfigException && suspects.isEmpty())) {
             first.queue.leaving = true;
             String at = suspects.size() == 1 ? "Cannot process " + suspects.get(0) + ": " : "";
             lane.stop(StopReason.of(Kind.CONFIGURATION, at + thrown.getMessage(), thrown));

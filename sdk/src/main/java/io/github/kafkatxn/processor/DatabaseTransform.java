@@ -14,7 +14,8 @@ import org.apache.kafka.common.config.ConfigException;
  * application.
  *
  * <p>An implementation must be thread-safe. Its methods throw {@link OutageException} to make the processor wait, and
- * {@link ConfigException} to stop it.
+ * {@link ConfigException} to stop it. But {@code transform} and {@code commit} can run code of the application, so a
+ * {@code ConfigException} from these two methods counts as a failed attempt of the record.
  *
  * @param <K> key type of the input
  * @param <V> value type of the input

@@ -213,8 +213,8 @@ public final class ProcessorBuilder<P extends Processor> {
      * topic. A longer interval makes larger transactions: fewer requests to the brokers, but readers see the outputs
      * later.
      *
-     * <p>A transaction ends earlier if it has 25,000 records, or if it needs much of the heap. If it has 1,000 records
-     * and more are waiting, the interval is at least 50 ms.
+     * <p>A transaction can end earlier, for example if it has 25,000 records, or if it needs much of the heap. If it
+     * has 1,000 records and more are waiting, the interval is at least 50 ms.
      *
      * @param interval from 0 to half of {@code transaction.timeout.ms}
      * @return this

@@ -252,4 +252,14 @@ class ProcessorBuilderTest {
                 .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {})
                 .deadLetterTopic("dead");
     }
+
+    /** A Spring application removes an inherited partitioner in this way. */
+    @Test
+    void anEmptyPartitionerClassMeansTheDefaultPartitioner() {
+        assertThatCode(() -> builder("localhost:9092")
+                        .producerProperty("partitioner.class", "")
+                        .build()
+                        .close())
+                .doesNotThrowAnyException();
+    }
 }

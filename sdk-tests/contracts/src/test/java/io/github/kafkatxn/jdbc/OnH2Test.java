@@ -2,6 +2,7 @@ package io.github.kafkatxn.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -17,6 +18,7 @@ import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.Topic;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -697,15 +699,24 @@ class OnH2Test extends DatabaseContract {
 
     @Test
     void aConfigExceptionOfTheApplicationMakesADeadLetter() throws Exception {
-        shop.order("invalid", "a");
+        Serializer<String> failing = (topic, value) -> {
+            throw new ConfigException("tenant", value);
+        };
+        Topic<String, String> unwritable = Topic.of(
+                shop.payments.name(), Serdes::String, () -> Serdes.serdeFrom(failing, new StringDeserializer()));
+        shop.order("thrown", "caught", "a");
         shop.start((connection, order, outputs) -> {
-            if (order.value().equals("invalid")) {
-                throw new ConfigException("retention.ms", order.value());
+            switch (order.value()) {
+                case "thrown" -> throw new ConfigException("retention.ms", order.value());
+                case "caught" -> catchThrowable(() -> outputs.send(unwritable, "key", order.value()));
+                default -> shop.pay(connection, order, outputs);
             }
-            shop.pay(connection, order, outputs);
         });
         shop.assertPaid("a");
-        assertThat(shop.valuesUntil(shop.deadLetters, "invalid")).containsExactly("invalid");
+        assertThat(shop.recordsUntil(shop.deadLetters, "caught"))
+                .extracting(letter -> letter.headers().lastHeader("kafkatxn.dead-letter.exception"))
+                .extracting(header -> new String(header.value(), StandardCharsets.UTF_8))
+                .containsExactly(ConfigException.class.getName(), ConfigException.class.getName());
     }
 
     @Test

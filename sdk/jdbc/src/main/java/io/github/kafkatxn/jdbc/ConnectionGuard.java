@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import io.github.kafkatxn.internal.client.TransformConfigException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -64,8 +65,8 @@ final class ConnectionGuard {
     }
 
     private ConfigException forbid(String method, String advice) {
-        forbiddenCall =
-                new ConfigException("The transform for " + topic + " calls Connection." + method + ". " + advice);
+        forbiddenCall = new TransformConfigException(
+                "The transform for " + topic + " calls Connection." + method + ". " + advice);
         return forbiddenCall;
     }
 }

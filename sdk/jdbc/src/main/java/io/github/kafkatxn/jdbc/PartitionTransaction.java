@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import io.github.kafkatxn.internal.client.TransformConfigException;
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import io.github.kafkatxn.processor.OutageException;
@@ -10,7 +11,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.config.ConfigException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -98,8 +98,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         } catch (Exception e) {
             guard.requireNoForbiddenCall();
             transaction.checkParticipants(guard.guarded);
-            // A ConfigException would stop the processor, but this one comes from the application.
-            throw classify(e instanceof ConfigException ? new IllegalArgumentException(e) : e);
+            throw classify(e);
         }
         guard.requireNoForbiddenCall();
         transaction.checkParticipants(guard.guarded);
@@ -169,7 +168,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
             }
         } catch (SQLException e) {
             if (SqlErrors.isMissingTable(e)) {
-                throw new ConfigException(database.missingTableMessage("store the outputs", e)
+                throw new TransformConfigException(database.missingTableMessage("store the outputs", e)
                         + ". If the tables exist, the transform has probably changed search_path or the role."
                         + " The transform must reset both before it returns");
             }
@@ -201,9 +200,10 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
     /** {@return the exception itself if a record may be its cause} */
     private Exception classify(Exception thrown) {
         if (SqlErrors.needsNewTransaction(thrown)) {
-            return new ConfigException("The transform for " + rows.topic() + " runs a statement that the database"
-                    + " rejects in an open transaction. Remove the statement; if it sets the isolation level, set the"
-                    + " level on the pool instead. Failure: " + thrown);
+            return new TransformConfigException(
+                    "The transform for " + rows.topic() + " runs a statement that the database"
+                            + " rejects in an open transaction. Remove the statement; if it sets the isolation level, set the"
+                            + " level on the pool instead. Failure: " + thrown);
         }
         if (records > 1 && SqlErrors.isConflict(thrown)) {
             limit.conflict(rows.topic());

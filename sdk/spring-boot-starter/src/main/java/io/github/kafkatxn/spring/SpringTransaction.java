@@ -1,5 +1,6 @@
 package io.github.kafkatxn.spring;
 
+import io.github.kafkatxn.internal.client.TransformConfigException;
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -120,7 +121,7 @@ final class SpringTransaction implements JdbcTransaction {
                     && !TransactionManagers.resourceKey(key).equals(resourceKey)
                     && !(key instanceof SingleConnectionDataSource single
                             && wraps(single, used, transformConnection))) {
-                throw new ConfigException("The transform has used a second DataSource ("
+                throw new TransformConfigException("The transform has used a second DataSource ("
                         + key.getClass().getName()
                         + "), which is not part of the transaction of the record. If the transform has committed"
                         + " changes there, undo them: the next start repeats the record. Use the DataSource of the JdbcTransform"

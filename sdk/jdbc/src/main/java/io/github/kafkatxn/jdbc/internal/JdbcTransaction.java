@@ -18,7 +18,8 @@ public interface JdbcTransaction extends AutoCloseable {
      * of the transform, also after an exception, and before the commit.
      *
      * @param transformConnection the wrapper of {@link #connection()} that the transform receives
-     * @throws org.apache.kafka.common.config.ConfigException if changes may commit separately; the processor stops
+     * @throws io.github.kafkatxn.internal.client.TransformConfigException if changes may commit separately; the
+     *     processor stops
      */
     default void checkParticipants(Connection transformConnection) {}
 

@@ -1,0 +1,16 @@
+package io.github.kafkatxn.internal.client;
+
+import org.apache.kafka.common.config.ConfigException;
+
+/**
+ * A transform uses its database transaction in an unsupported way, so the processor must stop. If the application
+ * throws another {@link ConfigException} for a record, that is only a failed attempt.
+ */
+public final class TransformConfigException extends ConfigException {
+    private static final long serialVersionUID = 1L;
+
+    /** @param message names the mistake and the fix */
+    public TransformConfigException(String message) {
+        super(message);
+    }
+}
