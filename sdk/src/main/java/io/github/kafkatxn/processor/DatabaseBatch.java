@@ -11,10 +11,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.ConfigException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies consecutive records of a partition in one database transaction, or reads their outputs if the database has
@@ -41,6 +40,9 @@ final class DatabaseBatch<K, V> {
 
     /** Whether a deserializer has failed. */
     private boolean unreadable;
+
+    /** Suppressed exceptions cannot replace this field: the application may throw the same object in each attempt. */
+    private @Nullable OutageException rollbackFailure;
 
     DatabaseBatch(Lane lane, TransformWorker worker, TopicTransform<K, V> route, List<BufferedRecord> records) {
         this.lane = lane;
@@ -78,8 +80,10 @@ final class DatabaseBatch<K, V> {
         long offset = first.input.offset();
         long from = partition.firstOffsetWithoutOutputs(offset);
         List<StoredOutputs> outputs;
-        try (DatabaseTransaction<K, V> transaction =
-                Objects.requireNonNull(route.databaseTransform()).begin(lane.settings.groupId, partition.id)) {
+        DatabaseTransaction<K, V> transaction =
+                Objects.requireNonNull(route.databaseTransform()).begin(lane.settings.groupId, partition.id);
+        AutoCloseable ending = () -> close(transaction);
+        try (ending) {
             long position = transaction.position().orElse(from);
             outputs = read(transaction, from, Math.min(position, offset + 1));
             if (offset >= position) {
@@ -90,6 +94,15 @@ final class DatabaseBatch<K, V> {
             }
         }
         return finish(partition, outputs);
+    }
+
+    private void close(DatabaseTransaction<K, V> transaction) {
+        try {
+            transaction.close();
+        } catch (OutageException e) {
+            rollbackFailure = e;
+            throw e;
+        }
     }
 
     /** {@return the stored outputs in this range of offsets, and later outputs of the same database transaction} */
@@ -188,15 +201,14 @@ final class DatabaseBatch<K, V> {
      * counts.
      */
     private Exception withRollbackFailure(Exception thrown) {
-        Optional<Throwable> rollback = Stream.of(thrown.getSuppressed())
-                .filter(OutageException.class::isInstance)
-                .findFirst();
         boolean rejected = suspects.size() == 1 && Causes.find(thrown, DatabaseBatch::rejectsRecord) != null;
-        if (rollback.isEmpty() || (rejected && ++suspects.get(0).rejections >= REJECTIONS_WITHOUT_ROLLBACK)) {
+        if (rollbackFailure == null
+                || rollbackFailure.equals(thrown)
+                || (rejected && ++suspects.get(0).rejections >= REJECTIONS_WITHOUT_ROLLBACK)) {
             return thrown;
         }
         return new OutageException(
-                StopReason.withoutPeriod(rollback.get().getMessage()) + ". First failure: " + thrown, thrown);
+                StopReason.withoutPeriod(rollbackFailure.getMessage()) + ". First failure: " + thrown, thrown);
     }
 
     private static boolean rejectsRecord(Throwable cause) {

@@ -38,7 +38,8 @@ public interface DatabaseTransform<K, V> {
     DatabaseTransaction<K, V> begin(String group, TopicIdPartition partition);
 
     /**
-     * Deletes stored outputs that are committed in Kafka.
+     * Deletes stored outputs that are committed in Kafka. After any exception of this method, the processor continues,
+     * and tries again later.
      *
      * @param group the consumer group
      * @param partition the input partition

@@ -217,7 +217,7 @@ final class Lane {
             BufferedRecord record = worker.current();
             if (record != null && queues.contains(record.queue)) {
                 LOG.warn(
-                        "{}: interrupting the transform for {}, because this member has lost or released the record",
+                        "{}: interrupting the transform for {}, because this member has given up or lost the partition or the lock of the record",
                         this,
                         record);
                 worker.interrupt(record);

@@ -174,6 +174,24 @@ class OnH2Test extends DatabaseContract {
         assertThat(zombie.stopReason()).isEmpty();
     }
 
+    /** For example, a cached future throws the same object at each call. */
+    @Test
+    void aReusedExceptionDoesNotRepeatAnEarlierOutage() throws Exception {
+        RuntimeException cached = new IllegalStateException("unknown customer");
+        AtomicInteger calls = new AtomicInteger();
+        shop.order("invalid", "last");
+        shop.start((connection, order, outputs) -> {
+            if (order.value().equals("invalid")) {
+                if (calls.incrementAndGet() == 1) {
+                    connection.unwrap(JdbcConnection.class).close();
+                }
+                throw cached;
+            }
+            shop.pay(connection, order, outputs);
+        });
+        shop.assertPaid("last");
+    }
+
     /** The connection breaks by chance for one record, and because of the record for another one. */
     @Test
     void onlyARepeatedRejectionOnABrokenConnectionMakesADeadLetter() throws Exception {

@@ -276,7 +276,9 @@ class DataSourcesTest {
     }
 
     private void assertStops(ApplicationContextRunner application, String reason) {
-        application.run(context -> assertThat(process(context).stopReason()).contains(reason));
+        application.run(context -> assertThat(process(context).stopReason())
+                .startsWith("CONFIGURATION")
+                .contains(reason));
     }
 
     private ProcessorStatus process(ApplicationContext context) throws Exception {

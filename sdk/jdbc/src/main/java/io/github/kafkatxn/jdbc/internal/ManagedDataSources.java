@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc.internal;
 
+import io.github.kafkatxn.internal.client.TransformConfigException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -41,16 +42,18 @@ public final class ManagedDataSources {
      */
     public static void rejectUnmanaged(DataSource dataSource) {
         if (!FRAMEWORKS.isEmpty() && find(dataSource).isEmpty()) {
-            throw new ConfigException("No transaction manager of Spring manages the DataSource of the JdbcTransform ("
-                    + dataSource.getClass().getName() + "), so repositories could apply a record twice. Pass the bean"
-                    + " Database to JdbcTransform.of instead of a wrapper. For a second database, declare a"
-                    + " JdbcTransactionManager or JpaTransactionManager bean for its DataSource. If you declare any"
-                    + " transaction manager, even one for JMS, Spring Boot creates none for the primary DataSource. If that"
-                    + " DataSource then has no manager, declare one as a @Primary bean named transactionManager: a"
-                    + " JpaTransactionManager if you use JPA, otherwise a JdbcTransactionManager."
-                    + " If you have a HibernateTransactionManager,"
-                    + " replace it with a JpaTransactionManager. If this is a test without Spring,"
-                    + " annotate the earlier Spring tests with @DirtiesContext");
+            throw new TransformConfigException(
+                    "No transaction manager of Spring manages the DataSource of the JdbcTransform ("
+                            + dataSource.getClass().getName()
+                            + "), so repositories could apply a record twice. Pass the bean"
+                            + " Database to JdbcTransform.of instead of a wrapper. For a second database, declare a"
+                            + " JdbcTransactionManager or JpaTransactionManager bean for its DataSource. If you declare any"
+                            + " transaction manager, even one for JMS, Spring Boot creates none for the primary DataSource. If that"
+                            + " DataSource then has no manager, declare one as a @Primary bean named transactionManager: a"
+                            + " JpaTransactionManager if you use JPA, otherwise a JdbcTransactionManager."
+                            + " If you have a HibernateTransactionManager,"
+                            + " replace it with a JpaTransactionManager. If this is a test without Spring,"
+                            + " annotate the earlier Spring tests with @DirtiesContext");
         }
     }
 }
