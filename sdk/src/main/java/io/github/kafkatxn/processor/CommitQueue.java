@@ -312,7 +312,7 @@ final class CommitQueue {
         List<BufferedRecord> taken = new ArrayList<>();
         while (!batch.complete && !closed && !mustAbort) {
             boolean ends = urgent
-                    || databaseWaits()
+                    || databaseWaitsForStartOffset()
                     || batch.isOld
                     || batch.records.size() >= maxTransaction
                     || hasManyOutputs();
@@ -332,7 +332,7 @@ final class CommitQueue {
     }
 
     /** The processor applies no record to a database until the group has a committed offset for the partition. */
-    private boolean databaseWaits() {
+    private boolean databaseWaitsForStartOffset() {
         for (PartitionQueue queue : partitions) {
             if (queue.hasUncommittedStart() && queue.route.databaseTransform() != null) {
                 return true;

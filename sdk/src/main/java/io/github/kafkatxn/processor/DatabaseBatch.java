@@ -41,7 +41,10 @@ final class DatabaseBatch<K, V> {
     /** Whether a deserializer has failed. */
     private boolean unreadable;
 
-    /** Suppressed exceptions cannot replace this field: the application may throw the same object in each attempt. */
+    /**
+     * The failure of this attempt's rollback. {@code getSuppressed()} can contain failures of earlier attempts, because
+     * the application can throw the same object again.
+     */
     private @Nullable OutageException rollbackFailure;
 
     DatabaseBatch(Lane lane, TransformWorker worker, TopicTransform<K, V> route, List<BufferedRecord> records) {

@@ -136,7 +136,9 @@ final class FailedRecordTracker {
     private static @Nullable String configurationProblem(Throwable cause, boolean rejected, BufferedRecord record) {
         String message = StopReason.withoutPeriod(cause.getMessage());
         if (cause instanceof SerdeException) {
-            return message + ". Correct the serde, or the properties of the consumers and producers. Input: " + record;
+            return message
+                    + ". Correct the serde, or the properties of the consumers and producers. If an outbox sends to this topic,"
+                    + " check the properties of that outbox too. Input: " + record;
         }
         return !rejected && isAccessDenied(cause)
                 ? message + ". Correct the credentials or the permissions of the serde or the transform. Input: "

@@ -217,9 +217,10 @@ final class Lane {
             BufferedRecord record = worker.current();
             if (record != null && queues.contains(record.queue)) {
                 LOG.warn(
-                        "{}: interrupting the transform for {}, because this member has given up or lost the partition or the lock of the record",
+                        "{}: interrupting the transform for {}, because this member has lost or released {}",
                         this,
-                        record);
+                        record,
+                        settings.shareGroup ? "the record" : "the partition");
                 worker.interrupt(record);
             }
         }

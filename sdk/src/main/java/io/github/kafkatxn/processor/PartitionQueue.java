@@ -179,9 +179,8 @@ final class PartitionQueue {
      */
     void addOffsetWithoutRecord(Map<PartitionQueue, OffsetAndMetadata> offsets, long before) {
         OffsetAndMetadata next = first == null ? position : first == unsent ? start : null;
-        boolean due = start != null || before - positionSince > 0;
-        if (due && next != null && next.offset() != committed && !offsets.containsKey(this)) {
-            offsets.put(this, next);
+        if (next != null && (start != null || (before - positionSince > 0 && next.offset() != committed))) {
+            offsets.putIfAbsent(this, next);
         }
     }
 

@@ -126,7 +126,7 @@ final class Settings {
         this.partitionerProperties.put(ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
         this.partitionerProperties.put(ProducerConfig.VALUE_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
         Object partitioner = builder.producerProperties.get(ProducerConfig.PARTITIONER_CLASS_CONFIG);
-        if (partitioner != null && !partitioner.equals("")) {
+        if (partitioner != null && !partitioner.toString().isBlank()) {
             this.partitionerProperties.put(ProducerConfig.PARTITIONER_CLASS_CONFIG, partitioner);
         }
         Map<String, Object> parsed = parse("producer", ProducerConfig.configDef(), partitionerProperties);

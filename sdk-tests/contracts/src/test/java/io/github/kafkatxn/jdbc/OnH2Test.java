@@ -738,6 +738,18 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
+    void theStopMessageNamesTheOutboxIfItsSerdeFails() throws Exception {
+        Outbox outbox = shop.outbox(shop.database);
+        Topic<String, String> unconfigured = Topic.of(shop.payments.name(), Serdes::String, () -> {
+            throw new ConfigException("schema.registry.url is missing");
+        });
+        shop.order("a");
+        Processor processor =
+                shop.start((connection, order, outputs) -> outbox.send(connection, unconfigured, "key", "value"));
+        assertThat(Shop.stopMessage(processor)).contains("schema.registry.url", "properties of that outbox");
+    }
+
+    @Test
     void aTransformThatSetsTheIsolationLevelStopsTheProcessor() throws Exception {
         shop.order("a");
         Processor processor = shop.start((connection, order, outputs) -> {

@@ -57,7 +57,7 @@ class OtherClientVersionsTest {
             assertThat(fixture.versions())
                     .as("TxnOffsetCommit versions of KafkaProducer")
                     .containsExactly(6, 6);
-            assertThat(logLines("KafkaProducer has other internals than"))
+            assertThat(logLines("The internals of KafkaProducer differ"))
                     .singleElement()
                     .asString()
                     .contains("WARN", name);
@@ -75,7 +75,7 @@ class OtherClientVersionsTest {
                     .hasSize(2)
                     .allMatch(line -> line.contains("DEBUG"));
             assertThat(logLines("OLD_COORDINATOR")).hasSize(2).allMatch(line -> line.contains("DEBUG"));
-            assertThat(logLines("other internals")).isEmpty();
+            assertThat(logLines("internals of")).isEmpty();
         }
     }
 

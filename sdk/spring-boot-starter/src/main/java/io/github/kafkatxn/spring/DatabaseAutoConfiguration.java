@@ -78,8 +78,9 @@ public final class DatabaseAutoConfiguration {
     @DependsOn(REGISTRATION)
     @DependsOnDatabaseInitialization
     Database kafkaTxnDatabase(KafkaTxnProperties properties, DataSource dataSource) throws SQLException {
-        Database database =
-                Database.of(dataSource).withTablePrefix(properties.jdbc().tablePrefix());
+        Database database = KafkaTxnProperties.withPrefixInErrors(
+                "kafka-txn.jdbc.table-prefix",
+                () -> Database.of(dataSource).withTablePrefix(properties.jdbc().tablePrefix()));
         if (properties.jdbc().createTables()) {
             database.createTables();
         }

@@ -149,7 +149,7 @@ public final class ProducerInternals {
     public static void warnOnce(String why) {
         if (WARNED.compareAndSet(false, true)) {
             LOG.warn(
-                    "KafkaProducer has other internals than in kafka-clients 4.4.0: {}. KafkaProducer therefore sends"
+                    "The internals of KafkaProducer differ from those in kafka-clients 4.4.0: {}. KafkaProducer therefore sends"
                             + " the input offsets itself. It sends no topic ids, reports one error for all partitions,"
                             + " and can delay an abort after an input topic was deleted.",
                     why);
