@@ -21,8 +21,8 @@ import java.util.Optional;
  * }</pre>
  *
  * <p>The processor is exactly-once on a cluster that can include acknowledgements in a transaction (KIP-1289, a draft).
- * No released broker can, but the reference cluster of this library can with {@code shareVersion = 3}. On other
- * clusters it does not start, unless {@link ProcessorBuilder#atLeastOnce()} accepts that outputs may exist twice.
+ * No released broker can, but the reference cluster of this library can with {@code @WithKafka(shareVersion = 3)}. On
+ * other clusters it does not start, unless {@link ProcessorBuilder#atLeastOnce()} accepts that outputs may exist twice.
  *
  * <p>With exactly-once and with at-least-once, the broker drops a record after {@code share.delivery.count.limit}
  * deliveries. Crashes and lost responses count as deliveries. If no record may ever be lost, use an

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -133,5 +135,17 @@ class CommitQueueTest {
     private static BufferedRecord record(PartitionQueue queue, byte[] value) {
         return new BufferedRecord(
                 queue, new ConsumerRecord<>("in", queue.partition.partition(), 0, new byte[0], value));
+    }
+
+    /** A broker has lost records, and the reset has moved the position to the committed offset. */
+    @Test
+    void aStartOffsetIsCommittedEvenIfTheLaneHasCommittedItBefore() {
+        empty.committed(null, new OffsetAndMetadata(7));
+        commits.start(empty, 7);
+        Map<PartitionQueue, OffsetAndMetadata> offsets = new HashMap<>();
+
+        empty.addOffsetWithoutRecord(offsets, System.nanoTime());
+
+        assertThat(offsets).containsEntry(empty, new OffsetAndMetadata(7));
     }
 }

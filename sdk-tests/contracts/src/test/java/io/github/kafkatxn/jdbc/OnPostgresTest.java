@@ -194,7 +194,7 @@ class OnPostgresTest extends DatabaseContract {
         Processor processor =
                 shop.start((connection, order, outputs) -> shop.execute(connection, "SET LOCAL search_path = tenant"));
 
-        assertThat(Shop.stopMessage(processor)).contains("changed search_path");
+        assertThat(Shop.stopMessage(processor)).contains("changes search_path");
     }
 
     private static DataSource connectingWith(String setting) {

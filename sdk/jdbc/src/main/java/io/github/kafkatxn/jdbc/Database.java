@@ -137,12 +137,12 @@ public final class Database {
     /** {@return the exception for a failed statement of this library, which is never the fault of a record} */
     RuntimeException failure(String action, Exception cause) {
         return SqlErrors.isMissingTable(cause)
-                ? new ConfigException(missingTableMessage(action, cause))
+                ? new ConfigException("Could not " + action + ". " + missingTableAdvice(cause))
                 : new OutageException("Could not " + action + ": " + cause.getMessage(), cause);
     }
 
-    String missingTableMessage(String action, Exception cause) {
-        return "Could not " + action + ". If this is the first start, create the tables " + tablePrefix + "* with"
+    String missingTableAdvice(Exception cause) {
+        return "If this is the first start, create the tables " + tablePrefix + "* with"
                 + " Database.createTables() (Spring Boot: kafka-txn.jdbc.create-tables=true), and allow SELECT, INSERT, UPDATE and"
                 + " DELETE on them. If they exist in another schema, do not create them again: put the schema before the table"
                 + " prefix, as in public.kafka_txn_."

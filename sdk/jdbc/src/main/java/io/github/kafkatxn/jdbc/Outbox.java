@@ -114,7 +114,7 @@ public final class Outbox implements AutoCloseable {
         } catch (SQLException e) {
             throw SqlErrors.isMissingTable(e)
                     ? new SQLSyntaxErrorException(
-                            database.missingTableMessage("add a record to the outbox", e),
+                            "Could not add a record to the outbox. " + database.missingTableAdvice(e),
                             e.getSQLState(),
                             e.getErrorCode(),
                             e)

@@ -168,9 +168,9 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
             }
         } catch (SQLException e) {
             if (SqlErrors.isMissingTable(e)) {
-                throw new TransformConfigException(database.missingTableMessage("store the outputs", e)
-                        + ". If the tables exist, the transform has probably changed search_path or the role."
-                        + " The transform must reset both before it returns");
+                throw new TransformConfigException(
+                        "Could not store the outputs. If the transform changes search_path, the schema or the role,"
+                                + " it must reset them before it returns. " + database.missingTableAdvice(e));
             }
             if (SqlErrors.isAfterIgnoredError(e)) {
                 throw new IllegalStateException(

@@ -151,7 +151,7 @@ public final class ProducerInternals {
             LOG.warn(
                     "The internals of KafkaProducer differ from those in kafka-clients 4.4.0: {}. KafkaProducer therefore sends"
                             + " the input offsets itself. It sends no topic ids, reports one error for all partitions,"
-                            + " and can delay an abort after an input topic was deleted.",
+                            + " and can delay an abort after an input topic was deleted. To avoid this, use kafka-clients 4.4.0.",
                     why);
         }
     }
