@@ -15,7 +15,7 @@ import org.apache.kafka.common.config.ConfigException;
  *
  * <p>An implementation must be thread-safe. Its methods throw {@link OutageException} to make the processor wait, and
  * {@link ConfigException} to stop it. But {@code transform} and {@code commit} can run code of the application, so a
- * {@code ConfigException} from these two methods counts as a failed attempt of the record.
+ * {@code ConfigException} from these two methods usually counts as a failed attempt of the record.
  *
  * @param <K> key type of the input
  * @param <V> value type of the input

@@ -180,7 +180,9 @@ final class PartitionQueue {
     void addOffsetWithoutRecord(Map<PartitionQueue, OffsetAndMetadata> offsets, long before) {
         OffsetAndMetadata next = first == null ? position : first == unsent ? start : null;
         if (next != null && (start != null || (before - positionSince > 0 && next.offset() != committed))) {
-            offsets.putIfAbsent(this, next);
+            // After a reset, records before the new start may still wait for their transform.
+            long limit = first == null ? Long.MAX_VALUE : first.input.offset();
+            offsets.putIfAbsent(this, next.offset() > limit ? new OffsetAndMetadata(limit) : next);
         }
     }
 

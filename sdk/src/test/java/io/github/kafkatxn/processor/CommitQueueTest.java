@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -109,6 +110,30 @@ class CommitQueueTest {
         assertThat(commits.take(new TransactionContents())).hasSize(20);
     }
 
+    /** A broker has lost records, and the reset has moved the position to the committed offset. */
+    @Test
+    void aStartOffsetIsCommittedEvenIfTheLaneHasCommittedItBefore() {
+        empty.committed(null, new OffsetAndMetadata(7));
+        commits.start(empty, 7);
+
+        assertThat(offsetWithoutRecord(empty)).isEqualTo(new OffsetAndMetadata(7));
+    }
+
+    /** Retention has deleted the next records, and older records still wait for their transform. */
+    @Test
+    void aResetDoesNotCommitAnOffsetBeyondUnprocessedRecords() {
+        commits.append(empty, List.of(record(empty, new byte[1])), new OffsetAndMetadata(1));
+        commits.start(empty, 1_000);
+
+        assertThat(offsetWithoutRecord(empty)).isEqualTo(new OffsetAndMetadata(0));
+    }
+
+    private static OffsetAndMetadata offsetWithoutRecord(PartitionQueue queue) {
+        Map<PartitionQueue, OffsetAndMetadata> offsets = new HashMap<>();
+        queue.addOffsetWithoutRecord(offsets, System.nanoTime());
+        return Objects.requireNonNull(offsets.get(queue));
+    }
+
     private PartitionQueue addRecordToEachPartition(int size) {
         byte[] value = new byte[size];
         PartitionQueue last = empty;
@@ -135,17 +160,5 @@ class CommitQueueTest {
     private static BufferedRecord record(PartitionQueue queue, byte[] value) {
         return new BufferedRecord(
                 queue, new ConsumerRecord<>("in", queue.partition.partition(), 0, new byte[0], value));
-    }
-
-    /** A broker has lost records, and the reset has moved the position to the committed offset. */
-    @Test
-    void aStartOffsetIsCommittedEvenIfTheLaneHasCommittedItBefore() {
-        empty.committed(null, new OffsetAndMetadata(7));
-        commits.start(empty, 7);
-        Map<PartitionQueue, OffsetAndMetadata> offsets = new HashMap<>();
-
-        empty.addOffsetWithoutRecord(offsets, System.nanoTime());
-
-        assertThat(offsets).containsEntry(empty, new OffsetAndMetadata(7));
     }
 }
