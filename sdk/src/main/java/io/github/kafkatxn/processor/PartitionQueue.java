@@ -178,7 +178,7 @@ final class PartitionQueue {
      * @param before the position must be older than this, in {@link System#nanoTime()}: records often follow soon
      */
     void addOffsetWithoutRecord(Map<PartitionQueue, OffsetAndMetadata> offsets, long before) {
-        OffsetAndMetadata next = first == null ? position : first == unsent ? start : null;
+        OffsetAndMetadata next = first == null && position != null ? position : first == unsent ? start : null;
         if (next != null && (start != null || (before - positionSince > 0 && next.offset() != committed))) {
             // After a reset, records before the new start may still wait for their transform.
             long limit = first == null ? Long.MAX_VALUE : first.input.offset();

@@ -119,6 +119,15 @@ class CommitQueueTest {
         assertThat(offsetWithoutRecord(empty)).isEqualTo(new OffsetAndMetadata(7));
     }
 
+    /** An interceptor that drops all records can also drop the position of the poll. */
+    @Test
+    void aStartOffsetIsCommittedAfterAPollWithoutAPosition() {
+        commits.start(empty, 7);
+        commits.append(empty, List.of(), null);
+
+        assertThat(offsetWithoutRecord(empty)).isEqualTo(new OffsetAndMetadata(7));
+    }
+
     /** Retention has deleted the next records, and older records still wait for their transform. */
     @Test
     void aResetDoesNotCommitAnOffsetBeyondUnprocessedRecords() {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.util.DriverDataSource;
 import io.github.kafkatxn.apache.ApacheKafka;
+import io.github.kafkatxn.contract.CapturedLog;
 import io.github.kafkatxn.postgres.Postgres;
 import io.github.kafkatxn.processor.Processor;
 import java.io.ByteArrayInputStream;
@@ -194,7 +195,21 @@ class OnPostgresTest extends DatabaseContract {
         Processor processor =
                 shop.start((connection, order, outputs) -> shop.execute(connection, "SET LOCAL search_path = tenant"));
 
-        assertThat(Shop.stopMessage(processor)).contains("changes search_path");
+        assertThat(Shop.stopMessage(processor)).contains("each change of search_path");
+    }
+
+    @Test
+    void theOutageNamesTheSearchPathIfItsSchemaHasTheSameTables() throws Exception {
+        shop.execute("CREATE SCHEMA #tenant");
+        shop.execute("CREATE TABLE #tenant.#positions (LIKE #positions)");
+        shop.execute("CREATE TABLE #tenant.#outputs (LIKE #outputs)");
+        shop.order("a");
+        try (CapturedLog log = new CapturedLog()) {
+            shop.start((connection, order, outputs) -> shop.execute(connection, "SET LOCAL search_path = #tenant"));
+
+            Shop.await(() -> !log.lines("Could not store the outputs").isEmpty());
+            assertThat(log.lines("Could not store the outputs")).anyMatch(line -> line.contains("search_path"));
+        }
     }
 
     private static DataSource connectingWith(String setting) {

@@ -146,7 +146,7 @@ public final class Database {
                 + " Database.createTables() (Spring Boot: kafka-txn.jdbc.create-tables=true), and allow SELECT, INSERT, UPDATE and"
                 + " DELETE on them. If they exist in another schema, do not create them again: put the schema before the table"
                 + " prefix, as in public.kafka_txn_."
-                + " kafka-txn.jdbc.table-prefix applies to a JdbcTransform only if you pass it the Database bean."
+                + " In Spring Boot, kafka-txn.jdbc.table-prefix applies to a JdbcTransform only if you pass it the Database bean."
                 + " If you declare that bean yourself, the starter ignores kafka-txn.jdbc.*."
                 + " The database says: " + cause.getMessage();
     }

@@ -164,13 +164,17 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
             if (!rows.store(sql, lockId, newPosition, outputs)) {
                 // After a deadlock, MySQL and H2 silently begin a new transaction with the next statement.
                 throw new SQLException(
-                        "the transaction was rolled back, and the transform has ignored the exception", "40000");
+                        "the locked position was not found. Either the transform has ignored an exception after which the"
+                                + " database rolled back, or the transform has changed search_path or the schema, and must undo that"
+                                + " change before it returns",
+                        "40000");
             }
         } catch (SQLException e) {
             if (SqlErrors.isMissingTable(e)) {
                 throw new TransformConfigException(
-                        "Could not store the outputs. If the transform changes search_path, the schema or the role,"
-                                + " it must reset them before it returns. " + database.missingTableAdvice(e));
+                        "Could not store the outputs for " + rows.topic() + ". The transform must undo each change of"
+                                + " search_path, the schema or the role before it returns. If it makes no such change, check the tables. "
+                                + database.missingTableAdvice(e));
             }
             if (SqlErrors.isAfterIgnoredError(e)) {
                 throw new IllegalStateException(
