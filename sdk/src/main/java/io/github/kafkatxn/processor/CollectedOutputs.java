@@ -141,9 +141,10 @@ final class CollectedOutputs implements Outputs {
 
     private RuntimeException afterReturn() {
         IllegalStateException exception = new IllegalStateException("Record not sent: Outputs was used by thread "
-                + Thread.currentThread().getName() + " after the transform for " + input + " had returned."
-                + " Input records may be committed without their outputs, and the next start does not repeat them."
-                + " Check which outputs are missing. Call send on the thread of the transform, before it returns");
+                + Thread.currentThread().getName() + " after the transform for " + input + " had ended."
+                + " Call send on the thread of the transform, before it returns."
+                + " Input records may be committed without their outputs, and the next start does not repeat such records."
+                + " First let the corrected application catch up, then check which outputs are missing");
         worker.lane.stop(StopReason.unexpected("a transform", exception));
         return exception;
     }

@@ -137,7 +137,7 @@ final class FailedRecordTracker {
         String message = StopReason.withoutPeriod(cause.getMessage());
         if (cause instanceof SerdeException) {
             return message
-                    + ". Correct the serde, or the properties of the consumers and producers. If the transform calls an outbox,"
+                    + ". Correct the serde, or the properties of the consumers and producers. If the transform calls Outbox.send or OutboxTemplate.send,"
                     + " check the properties of that outbox too. Input: " + record;
         }
         return !rejected && isAccessDenied(cause)

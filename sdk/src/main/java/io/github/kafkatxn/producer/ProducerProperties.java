@@ -83,7 +83,7 @@ final class ProducerProperties {
                 delivery <= transaction,
                 "delivery.timeout.ms=" + delivery + " must be at most transaction.timeout.ms=" + transaction
                         + ": otherwise the broker could abort the transaction while a record is still being sent."
-                        + " Decrease the first timeout, or increase the second one");
+                        + " Decrease delivery.timeout.ms, or increase transaction.timeout.ms");
         require(request >= 1, "request.timeout.ms=" + request + " must be at least 1");
         require(linger < Integer.MAX_VALUE, "linger.ms=" + linger + " must be at most delivery.timeout.ms=" + delivery);
         // The default request timeout is half of the delivery timeout, so it grows with the correction.

@@ -415,7 +415,13 @@ class OnH2Test extends DatabaseContract {
             connection.commit();
         }
 
-        outbox.close();
+        try (CapturedLog log = new CapturedLog()) {
+            outbox.close();
+            Shop.await(() -> Thread.getAllStackTraces().keySet().stream()
+                    .noneMatch(thread -> thread.getName().equals("kafka-txn-outbox " + shop.name)));
+
+            assertThat(log.lines("was not sent")).isEmpty();
+        }
 
         assertThat(outbox.failure().orElseThrow())
                 .hasMessageContainingAll("the row with id", shop.payments.name(), "exist");

@@ -269,7 +269,9 @@ final class OutboxRelay {
                 break;
             }
             transaction.send(record);
+            requireNoCloseTimeout();
         }
+        requireNoCloseTimeout();
         Future<RecordMetadata> position =
                 PositionGuard.send(transaction, () -> positions.recordFor(transaction.transactionalId(), batch));
         TxnError error = transaction.commit().error().orElse(null);
@@ -288,6 +290,13 @@ final class OutboxRelay {
                     error.cause());
         }
         return position.get().offset();
+    }
+
+    /** After its timeout, close() closes the producer. Each further send would log a misleading warning. */
+    private void requireNoCloseTimeout() {
+        if (closeTimeoutFailure != null) {
+            throw new KafkaException("The outbox is closed");
+        }
     }
 
     private String describe(SortedMap<Long, ProducerRecord<byte[], byte[]>> records) {

@@ -164,7 +164,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
             if (!rows.store(sql, lockId, newPosition, outputs)) {
                 // After a deadlock, MySQL and H2 silently begin a new transaction with the next statement.
                 throw new SQLException(
-                        "the locked position was not found. Either the transform has ignored an exception after which the"
+                        "the row of this partition in the positions table is missing or has changed. Either the transform has ignored an exception after which the"
                                 + " database rolled back, or the transform has changed search_path or the schema, and must undo that"
                                 + " change before it returns",
                         "40000");

@@ -45,8 +45,14 @@ public final class KafkaTxnAutoConfiguration {
     KafkaTxnAutoConfiguration() {}
 
     @Bean
-    ClientProperties kafkaTxnClientProperties(KafkaProperties kafka, KafkaConnectionDetails connection) {
-        return new ClientProperties(kafka, connection);
+    ClientProperties kafkaTxnClientProperties(
+            ObjectProvider<KafkaProperties> kafka, ObjectProvider<KafkaConnectionDetails> connection) {
+        if (kafka.getIfAvailable() == null || connection.getIfAvailable() == null) {
+            throw new IllegalStateException(
+                    "The kafka-txn starter needs Spring Boot's KafkaAutoConfiguration, which reads"
+                            + " spring.kafka.*. Do not exclude that auto-configuration");
+        }
+        return new ClientProperties(kafka.getObject(), connection.getObject());
     }
 
     @Bean

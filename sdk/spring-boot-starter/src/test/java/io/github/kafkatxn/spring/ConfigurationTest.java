@@ -22,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.SpringBootConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.kafka.autoconfigure.KafkaConnectionDetails;
 import org.springframework.boot.kafka.autoconfigure.KafkaProperties;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -234,6 +235,14 @@ class ConfigurationTest {
                         "spring/configuration-metadata/" + ProcessorProperties.class.getName() + ".json")))
                 .contains(settings)
                 .contains("Defaults to 10ms");
+    }
+
+    @Test
+    void theStartNamesAnExcludedKafkaAutoConfiguration() {
+        assertFails(
+                new ApplicationContextRunner()
+                        .withConfiguration(AutoConfigurations.of(KafkaTxnAutoConfiguration.class)),
+                "needs Spring Boot's KafkaAutoConfiguration");
     }
 
     private static void assertFails(ApplicationContextRunner application, String message) {
