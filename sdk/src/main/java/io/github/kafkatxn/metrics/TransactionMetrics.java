@@ -59,7 +59,7 @@ import org.apache.kafka.common.TopicPartition;
  * <tr><td>{@code kafka.txn.producers.recreated}</td><td>counter</td><td></td>
  * <td>producers that were replaced by a new one</td></tr>
  * <tr><td>{@code kafka.txn.position.resets}</td><td>counter</td><td></td>
- * <td>partitions that continued at another offset, because their position no longer existed</td></tr>
+ * <td>partitions that continued at another offset, because their position no longer existed; only in a consumer group</td></tr>
  * <tr><td>{@code kafka.txn.possible.duplicates}</td><td>counter</td><td></td>
  * <td>input records of a share group whose outputs may exist twice; the same record can count several times; only with {@code at_least_once}</td></tr>
  * </tbody>

@@ -187,8 +187,8 @@ final class ClusterCheck {
         }
         if (limit == settings.maxDeliveries) {
             LOG.warn(
-                    "{}: the broker can drop a failing record if the processor stops, because {}={} of the share group"
-                            + " is not above maxDeliveries. Increase share.delivery.count.limit (see the guide share-groups.md),"
+                    "{}: {}={} of the share group is not above maxDeliveries. So the broker can drop a failing record"
+                            + " if the processor stops. Increase share.delivery.count.limit (see the guide share-groups.md),"
                             + " or decrease maxDeliveries",
                     settings.name,
                     DELIVERY_LIMIT,

@@ -144,7 +144,7 @@ final class CollectedOutputs implements Outputs {
                 + Thread.currentThread().getName() + " after the transform for " + input + " had ended."
                 + " Call send on the thread of the transform, before it returns."
                 + " Input records may be committed without their outputs, and the next start does not repeat such records."
-                + " First let the corrected application catch up, then check which outputs are missing");
+                + " Correct the transform, and let the processor catch up. Then check which outputs are missing");
         worker.lane.stop(StopReason.unexpected("a transform", exception));
         return exception;
     }

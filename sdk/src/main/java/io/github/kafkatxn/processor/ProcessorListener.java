@@ -179,7 +179,7 @@ public interface ProcessorListener {
 
     /**
      * The position of the lane no longer exists in the log, or the topic was deleted and created again. The lane
-     * continues at another offset, so records may be missing.
+     * continues at another offset, so records may be missing. A {@link ShareProcessor} never calls this method.
      *
      * @param lane number of the lane
      * @param partition the partition

@@ -195,7 +195,7 @@ class OnPostgresTest extends DatabaseContract {
         Processor processor =
                 shop.start((connection, order, outputs) -> shop.execute(connection, "SET LOCAL search_path = tenant"));
 
-        assertThat(Shop.stopMessage(processor)).contains("each change of search_path");
+        assertThat(Shop.stopMessage(processor)).contains("search_path or the schema");
     }
 
     @Test

@@ -164,16 +164,17 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
             if (!rows.store(sql, lockId, newPosition, outputs)) {
                 // After a deadlock, MySQL and H2 silently begin a new transaction with the next statement.
                 throw new SQLException(
-                        "the row of this partition in the positions table is missing or has changed. Either the transform has ignored an exception after which the"
-                                + " database rolled back, or the transform has changed search_path or the schema, and must undo that"
-                                + " change before it returns",
+                        "the row of this partition in the positions table is missing or has changed. If the transform catches"
+                                + " SQL exceptions, it must rethrow those that roll the transaction back. If it changes search_path or the"
+                                + " schema, name the schema in its SQL instead",
                         "40000");
             }
         } catch (SQLException e) {
             if (SqlErrors.isMissingTable(e)) {
                 throw new TransformConfigException(
-                        "Could not store the outputs for " + rows.topic() + ". The transform must undo each change of"
-                                + " search_path, the schema or the role before it returns. If it makes no such change, check the tables. "
+                        "Could not store the outputs for the topic " + rows.topic() + ". If the transform changes"
+                                + " search_path or the schema, name the schema in its SQL instead. If it changes the role, it must reset"
+                                + " the role before it returns. Otherwise check the tables. "
                                 + database.missingTableAdvice(e));
             }
             if (SqlErrors.isAfterIgnoredError(e)) {
