@@ -3,8 +3,9 @@ package io.github.kafkatxn.internal.client;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
- * A transform uses its database transaction in an unsupported way, so the processor must stop. If the application
- * throws another {@link ConfigException} for a record, that is only a failed attempt.
+ * The library has found a mistake that would affect every record, such as a {@code commit()} in a transform, so the
+ * processor must stop. If the application throws another {@link ConfigException} for a record, that is only a failed
+ * attempt.
  */
 public final class TransformConfigException extends ConfigException {
     private static final long serialVersionUID = 1L;
