@@ -449,6 +449,10 @@ final class CommitQueue {
         notifyAll();
     }
 
+    synchronized boolean isClosed() {
+        return closed;
+    }
+
     /** Ends the loops of both producers. Records that are not committed yet stay uncommitted. */
     synchronized void close() {
         closed = true;

@@ -116,8 +116,10 @@ public final class Transaction<K, V> {
         TxnError refused = sendRefusal();
         if (refused != null) {
             if (!core.isCurrent(this) || failure.get() == null) {
+                // A processor can close its producer during a send, and its user cannot create a new one.
+                String why = core.state() == ProducerState.CLOSED ? refused.description() : refused.message();
                 // Applications often ignore the future, and a running commit does not report this record.
-                LOG.warn("{}: a record for {} was not sent: {}", transactionalId(), record.topic(), refused.message());
+                LOG.warn("{}: a record for {} was not sent: {}", transactionalId(), record.topic(), why);
             }
             failIfOpen(refused);
             return rejected(record, guarded, refused);

@@ -64,6 +64,30 @@ class ClusterOutageTest extends ProcessorContract {
         assertThat(processor.stopReason()).isEmpty();
     }
 
+    @Test
+    void aTransactionThatFailsDuringAStopIsLogged() {
+        Topics topics = topics(1);
+        feed(topics, 0, 5);
+        FaultRule lost = target.cluster()
+                .faults()
+                .on(ApiKey.PRODUCE)
+                .topic(topics.out())
+                .everyTime()
+                .dropBeforeHandling();
+        try (CapturedLog log = new CapturedLog()) {
+            Processor processor = start(
+                    withDefaults(topics).shutdownTimeout(Duration.ofMinutes(2)).on(topics.input(), topics.copy()));
+            lost.awaitHit();
+
+            processor.close();
+
+            assertThat(log.lines("was not committed")).isNotEmpty();
+            assertThat(log.lines("was not sent")).isEmpty();
+        } finally {
+            lost.remove();
+        }
+    }
+
     /** The transform waits until a broker has described its output topic. */
     @Test
     void theTransformTimeoutDoesNotCountWaitsForBrokers() throws InterruptedException {

@@ -165,7 +165,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
                 // After a deadlock, MySQL and H2 silently begin a new transaction with the next statement.
                 throw new SQLException(
                         "the row of this partition in the positions table is missing or has changed. If the transform catches"
-                                + " SQL exceptions, it must rethrow those that roll the transaction back. If it changes search_path or the"
+                                + " SQL exceptions, it must rethrow those that roll the transaction back. If the transform changes search_path or the"
                                 + " schema, name the schema in its SQL instead",
                         "40000");
             }
