@@ -46,6 +46,7 @@ import org.slf4j.LoggerFactory;
 final class AdminQueries implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
     private static final Duration LIMIT = Duration.ofSeconds(10);
+    private static final Duration LIMIT_LATE_IN_STOP = Duration.ofSeconds(1);
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 
@@ -230,8 +231,8 @@ final class AdminQueries implements AutoCloseable {
     }
 
     /**
-     * Waits at most 10 seconds for a response. If the processor is stopping, waits at most until a quarter of the
-     * shutdown timeout has passed.
+     * Waits at most 10 seconds for a response. After a quarter of the shutdown timeout, waits at most 1 second, because
+     * a commit may still need the response. After half of that timeout, does not wait.
      *
      * @throws KafkaException the error of the broker, or a {@link TimeoutException} if no response arrives in time
      */
@@ -242,7 +243,9 @@ final class AdminQueries implements AutoCloseable {
     private <T> T get(KafkaFuture<T> answer, long start, Duration limit) {
         try {
             while (!answer.isDone()) {
-                if (System.nanoTime() - start > limit.toNanos() || stop.isPast(0.25)) {
+                long waited = System.nanoTime() - start;
+                boolean lateInStop = stop.isPast(0.25) && waited > LIMIT_LATE_IN_STOP.toNanos();
+                if (waited > limit.toNanos() || lateInStop || stop.isPast(0.5)) {
                     throw new TimeoutException("no broker has answered an admin request in time");
                 }
                 awaitAnswer(answer);

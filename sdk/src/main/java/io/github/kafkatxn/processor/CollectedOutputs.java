@@ -144,7 +144,7 @@ final class CollectedOutputs implements Outputs {
                 "Record not sent: Outputs was used by thread "
                         + Thread.currentThread().getName() + " after the transform for " + input + " had ended."
                         + " Call send on the thread of the transform, before it returns."
-                        + " Input records may be committed without their outputs, and the next start does not repeat such records."
+                        + " Input records may have been committed without their outputs, and the next start does not repeat such records."
                         + " Correct the transform, start the processor again, and wait until it has caught up. Then check which outputs are missing");
         worker.lane.stop(StopReason.unexpected("a transform", exception));
         return exception;

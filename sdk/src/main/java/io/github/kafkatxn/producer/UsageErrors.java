@@ -55,9 +55,17 @@ final class UsageErrors {
             case NEW -> refused(operation, Action.STOP, "the producer is not initialised.", "call init() first.");
             case READY -> refused(operation, Action.STOP, "no transaction is open.", "call beginTransaction() first.");
             case IN_TRANSACTION ->
-                refused(operation, Action.STOP, "a transaction is open.", "commit or abort the transaction first.");
+                refused(
+                        operation,
+                        Action.STOP,
+                        "a transaction is open.",
+                        "commit or abort it on the thread that began it, or call recreate().");
             case MUST_ABORT ->
-                refused(operation, Action.STOP, "a failed transaction is open.", "abort the transaction first.");
+                refused(
+                        operation,
+                        Action.STOP,
+                        "a failed transaction is open.",
+                        "abort it on the thread that began it, or call recreate().");
             case COMMIT_PENDING ->
                 ErrorBuilder.from(refused(
                                 operation,

@@ -48,6 +48,26 @@ abstract class ProcessorStopContract extends ProcessorContract {
         assertExactlyOnce(topics);
     }
 
+    /** With transaction version 1, this commit needs the response to an admin request. */
+    @Test
+    void aStopCommitsATransformThatEndsAfterAQuarterOfTheShutdownTimeout() throws InterruptedException {
+        Topics topics = topics(1);
+        feed(topics, 0, 1);
+        CountDownLatch transforming = new CountDownLatch(1);
+        CountDownLatch late = new CountDownLatch(1);
+
+        ExactlyOnceProcessor processor = start(withLongTimeouts(withDefaults(topics))
+                .shutdownTimeout(Duration.ofSeconds(32))
+                .on(topics.input(), topics.copyHeldAt("0:0000", transforming, late)));
+        await(transforming);
+        processor.stop();
+        takeTime(Duration.ofMillis(8_100));
+        late.countDown();
+
+        assertThat(awaitStop(processor).isRequested()).isTrue();
+        assertThat(committedRecords(topics)).isEqualTo(1);
+    }
+
     /** The thread of the lane is busy, so it cannot react to the stop yet. */
     @Test
     void noTransformStartsAfterAStop() {

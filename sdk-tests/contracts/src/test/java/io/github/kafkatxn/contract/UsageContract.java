@@ -49,7 +49,7 @@ abstract class UsageContract extends ProducerContract {
 
         TxnError error = error(producer.beginTransaction());
         assertThat(error.action()).isEqualTo(Action.STOP);
-        assertThat(error.message()).contains("a transaction is open");
+        assertThat(error.message()).contains("a transaction is open", "recreate()");
         assertThat(error(producer.init()).message()).contains("a transaction is open");
 
         deliver(transaction, out, "b");

@@ -634,6 +634,22 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
+    void theOutboxSaysWhatToDoWithATimestampInMicroseconds() throws Exception {
+        Topic<String, String> strict = shop.topic("strict");
+        shop.create(strict, 1, Map.of("message.timestamp.after.max.ms", "3600000"));
+        Outbox outbox = shop.outbox(shop.database);
+        try (Connection connection = shop.pool.getConnection()) {
+            connection.setAutoCommit(false);
+            long micros = System.currentTimeMillis() * 1_000;
+            outbox.send(connection, strict, new ProducerRecord<>(strict.name(), null, micros, "a", "a"));
+            connection.commit();
+        }
+
+        Shop.await(() -> outbox.failure().toString().contains("InvalidTimestampException"));
+        assertThat(outbox.failure().toString()).contains("milliseconds since 1970");
+    }
+
+    @Test
     void theOutboxSaysWhatToDoWithARowForAMissingPartition(ReferenceCluster kafka) throws Exception {
         try (Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
                         .property("max.block.ms", 1_000)

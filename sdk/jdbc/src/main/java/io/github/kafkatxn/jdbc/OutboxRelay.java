@@ -26,6 +26,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.ApplicationRecoverableException;
+import org.apache.kafka.common.errors.InvalidTimestampException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -323,6 +324,10 @@ final class OutboxRelay {
         } else if (message.contains(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
                 || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
             change = "Increase that property of the outbox in all instances.";
+        } else if (error.cause() instanceof InvalidTimestampException) {
+            change = "A timestamp must be in milliseconds since 1970. If the timestamp is wrong, correct your code, and"
+                    + " replace the row with a new record. Otherwise change message.timestamp.before.max.ms or"
+                    + " message.timestamp.after.max.ms of the topic.";
         }
         if (error.description().endsWith("The record belongs to the topic " + name + ".")) {
             return " The rejected record is the position of the relay, so do not delete rows. " + change;

@@ -173,7 +173,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
             if (SqlErrors.isMissingTable(e)) {
                 throw new TransformConfigException(
                         "Could not store the outputs for the input topic " + rows.topic() + ". If the transform changes"
-                                + " search_path or the schema, name the schema in its SQL instead. If it changes the role, it must reset"
+                                + " search_path or the schema, name the schema in its SQL instead. If the transform changes the role, it must reset"
                                 + " the role before it returns. Otherwise check the tables. "
                                 + database.missingTableAdvice(e));
             }
