@@ -2,7 +2,6 @@ package io.github.kafkatxn.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -748,7 +747,9 @@ class OnH2Test extends DatabaseContract {
         shop.start((connection, order, outputs) -> {
             switch (order.value()) {
                 case "thrown" -> throw new ConfigException("retention.ms", order.value());
-                case "caught" -> catchThrowable(() -> outputs.send(unwritable, "key", order.value()));
+                case "caught" ->
+                    assertThatThrownBy(() -> outputs.send(unwritable, "key", order.value()))
+                            .isInstanceOf(ConfigException.class);
                 default -> shop.pay(connection, order, outputs);
             }
         });
