@@ -11,6 +11,7 @@ import io.github.kafkatxn.postgres.Postgres;
 import io.github.kafkatxn.processor.Processor;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -244,5 +245,21 @@ class OnPostgresTest extends DatabaseContract {
         permits.release(100_000);
         kafka.restart(1);
         shop.assertPaid(orders.toArray(String[]::new));
+    }
+
+    @Test
+    void aLockTimeoutAfterTheTransformTimeoutCountsAsAFailedAttempt() throws Exception {
+        try (Connection other = shop.pool.getConnection()) {
+            other.setAutoCommit(false);
+            shop.execute(other, "LOCK TABLE #applied");
+            shop.order("a");
+            shop.start(shop.processor(shop.database, (connection, order, outputs) -> {
+                        shop.execute(connection, "SET LOCAL lock_timeout = '2s'");
+                        shop.pay(connection, order, outputs);
+                    })
+                    .transformTimeout(Duration.ofSeconds(1))
+                    .maxAttempts(1));
+            assertThat(shop.valuesUntil(shop.deadLetters, "a")).containsExactly("a");
+        }
     }
 }

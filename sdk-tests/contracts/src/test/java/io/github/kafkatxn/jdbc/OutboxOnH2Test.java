@@ -1,0 +1,595 @@
+package io.github.kafkatxn.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.TopicRecord;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.Fault;
+import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.CapturedLog;
+import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.Topic;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.producer.ProducerInterceptor;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.serialization.Serializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The outbox and its relay on H2 and the reference cluster. */
+@WithKafka
+@SuppressWarnings("NullAway.Init")
+class OutboxOnH2Test {
+    private Shop shop;
+
+    @BeforeEach
+    void openShop(ReferenceCluster kafka) throws Exception {
+        shop = new Shop(kafka.bootstrapServers(), "jdbc:h2:mem:shop;DB_CLOSE_DELAY=-1");
+    }
+
+    @AfterEach
+    void closeShop() {
+        shop.close();
+    }
+
+    /** A killed job has left its id in the table, and the next job ends before {@code takeoverAfter}. */
+    @Test
+    void aRelayThatClosesTakesOverFromADeadOne(ReferenceCluster kafka) throws Exception {
+        Outbox killed = shop.outbox(shop.database);
+        shop.send(killed, List.of("a"));
+        shop.awaitEmpty("outbox");
+        killed.close();
+        shop.execute("UPDATE #relay SET owner_id = 'killed'");
+        AtomicInteger steps = new AtomicInteger();
+        Database observed = shop.database(ObservedDataSource.of(shop.pool, step -> steps.incrementAndGet()));
+
+        try (Outbox next = Outbox.builder(observed, kafka.bootstrapServers(), shop.name)
+                .takeoverAfter(Duration.ofHours(1))
+                .start()) {
+            Shop.await(() -> steps.get() > 0);
+            shop.send(next, List.of("b"));
+        }
+
+        assertThat(shop.valuesUntil(shop.payments, "b")).containsExactly("a", "b");
+    }
+
+    /** On very slow brokers, two relays can replace each other without ever sending a row. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReplacedRelayReportsAFailureWhileTheRowsWait(boolean fenced, ReferenceCluster kafka) throws Exception {
+        try (Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
+                .takeoverAfter(Duration.ofHours(1))
+                .start()) {
+            FaultRule slow = kafka.faults().on(ApiKey.END_TXN).hold();
+            shop.send(outbox, List.of("a"));
+            slow.awaitHit();
+
+            shop.execute("UPDATE #relay SET owner_id = 'other'");
+            if (fenced) {
+                shop.admin
+                        .fenceProducers(shop.query("SELECT transactional_id FROM #relay"))
+                        .all()
+                        .get();
+            }
+            slow.release();
+
+            Shop.await(() -> outbox.failure().isPresent());
+            assertThat(outbox.failure().orElseThrow()).hasMessageContaining("takeoverAfter");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anOutboxThatClosesImmediatelySendsTheWaitingRows(boolean interrupted, ReferenceCluster kafka)
+            throws Exception {
+        Outbox closed = shop.outbox(shop.database);
+        closed.close();
+        shop.send(closed, List.of("a"));
+
+        Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
+                .start();
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        outbox.close();
+
+        assertThat(Thread.interrupted()).isEqualTo(interrupted);
+        assertThat(kafka.records(shop.payments.name()))
+                .extracting(TopicRecord::value)
+                .containsExactly("a");
+    }
+
+    @Test
+    void anOutboxThatClosesAfterAnOutageSendsTheWaitingRows(ReferenceCluster kafka) throws Exception {
+        AtomicInteger failuresLeft = new AtomicInteger(4);
+        Outbox outbox = shop.outbox(shop.database(ObservedDataSource.of(shop.pool, step -> {
+            if (step.equals("after commit") && failuresLeft.getAndDecrement() > 0) {
+                throw new SQLException("Connection refused", "08001");
+            }
+        })));
+        Thread relay = Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().equals("kafka-txn-outbox " + shop.name))
+                .findAny()
+                .orElseThrow();
+        Shop.await(() -> failuresLeft.get() <= 0 && relay.getState() == Thread.State.TIMED_WAITING);
+        shop.send(outbox, List.of("a"));
+
+        outbox.close();
+
+        assertThat(outbox.failure()).isEmpty();
+        assertThat(kafka.records(shop.payments.name()))
+                .extracting(TopicRecord::value)
+                .containsExactly("a");
+    }
+
+    @Test
+    void anOutboxThatClosesWithWaitingRowsWarns() throws Exception {
+        Outbox writer = shop.outbox(shop.database);
+        writer.close();
+        Outbox relay = shop.outbox(shop.database(ObservedDataSource.of(shop.pool, step -> {
+            if (step.equals("after commit")) {
+                shop.send(writer, List.of("more"));
+            }
+        })));
+        shop.valuesUntil(shop.payments, "more");
+
+        try (CapturedLog log = new CapturedLog()) {
+            relay.close();
+
+            assertThat(log.lines("still has rows")).hasSize(1);
+        }
+    }
+
+    /** The producer waits longer for a missing topic or partition than close() does. */
+    @Test
+    void anOutboxThatClosesBeforeItsSendFailsNamesTheRowAndTheTopic() throws Exception {
+        Outbox outbox = shop.outbox(shop.database);
+        try (Connection connection = shop.pool.getConnection()) {
+            connection.setAutoCommit(false);
+            outbox.send(connection, shop.payments, new ProducerRecord<>(shop.payments.name(), 99, "key", "value"));
+            connection.commit();
+        }
+
+        try (CapturedLog log = new CapturedLog()) {
+            outbox.close();
+            Shop.await(() -> Thread.getAllStackTraces().keySet().stream()
+                    .noneMatch(thread -> thread.getName().equals("kafka-txn-outbox " + shop.name)));
+
+            assertThat(log.lines("was not sent")).isEmpty();
+        }
+
+        assertThat(outbox.failure().orElseThrow())
+                .hasMessageContainingAll("the row with id", shop.payments.name(), "exist");
+    }
+
+    @Test
+    void anOutboxThatClosesWithoutAFreeConnectionSaysWhatToCheck(ReferenceCluster kafka) throws Exception {
+        CompletableFuture<Void> free = new CompletableFuture<>();
+        Thread test = Thread.currentThread();
+        Outbox outbox = shop.outbox(shop.database(ObservedDataSource.of(shop.pool, step -> {
+            if (!Thread.currentThread().equals(test)) {
+                free.join();
+            }
+        })));
+        try {
+            outbox.close();
+
+            assertThat(outbox.failure().orElseThrow())
+                    .hasMessageContainingAll(kafka.bootstrapServers().split(",", -1)[0], "free connection");
+        } finally {
+            free.complete(null);
+        }
+    }
+
+    @Test
+    void closingAnOutboxDoesNotWaitForASerializer() throws Exception {
+        CompletableFuture<Void> serializing = new CompletableFuture<>();
+        CompletableFuture<byte[]> serialized = new CompletableFuture<>();
+        Serializer<String> slow = (topic, value) -> {
+            serializing.complete(null);
+            return serialized.join();
+        };
+        Topic<String, String> topic =
+                Topic.of(shop.payments.name(), Serdes::String, () -> Serdes.serdeFrom(slow, new StringDeserializer()));
+        Outbox outbox = shop.outbox(shop.database);
+        try (Connection connection = shop.pool.getConnection()) {
+            connection.setAutoCommit(false);
+            FutureTask<Void> send = new FutureTask<>(() -> {
+                outbox.send(connection, topic, "key", "value");
+                return null;
+            });
+            new Thread(send).start();
+            try {
+                serializing.get(30, TimeUnit.SECONDS);
+
+                assertThat(CompletableFuture.runAsync(outbox::close)).succeedsWithin(Duration.ofSeconds(30));
+            } finally {
+                serialized.complete(new byte[0]);
+                send.get();
+            }
+        }
+    }
+
+    /** In one record batch with tiny records, the producer would report only a timeout. */
+    @Test
+    void theOutboxReportsARowThatIsTooLargeNextToTinyOnes() throws Exception {
+        Topic<String, String> small = shop.topic("small");
+        shop.create(small, 1, Map.of("max.message.bytes", "20000"));
+        Outbox outbox = shop.outbox(shop.database);
+        shop.send(outbox, small, List.of("a", "b", "c", "d", "x".repeat(30_000), "e", "f"), List.of());
+
+        Throwable first = await().atMost(Shop.TIMEOUT)
+                .until(outbox::failure, Optional::isPresent)
+                .orElseThrow();
+
+        assertThat(first).hasCauseInstanceOf(RecordTooLargeException.class);
+    }
+
+    @Test
+    void theRelayNamesItsOwnLimitIfAnInstanceWithAHigherOneHasStoredTheRow(ReferenceCluster kafka) throws Exception {
+        Outbox active = shop.outbox(shop.database);
+        shop.send(active, List.of("a"));
+        shop.valuesUntil(shop.payments, "a");
+        try (Outbox generous = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
+                .property("max.request.size", 5_000_000)
+                .takeoverAfter(Duration.ofHours(1))
+                .start()) {
+            shop.send(generous, shop.payments, List.of("x".repeat(2_000_000)), List.of());
+
+            assertThat(await().atMost(Shop.TIMEOUT)
+                            .until(active::failure, Optional::isPresent)
+                            .orElseThrow())
+                    .hasMessageContainingAll("max.request.size", "Increase that property of the outbox");
+        }
+    }
+
+    @Test
+    void theRelayDoesNotBlameARowIfItsPositionIsRejected(ReferenceCluster kafka) throws Exception {
+        Outbox outbox = shop.outbox(shop.database);
+        shop.send(outbox, List.of("a"));
+        shop.valuesUntil(shop.payments, "a");
+        FaultRule rejection =
+                kafka.faults().on(ApiKey.PRODUCE).topic(shop.name).everyTime().answerWith(Errors.INVALID_RECORD);
+        shop.send(outbox, List.of("b"));
+
+        assertThat(await().atMost(Shop.TIMEOUT)
+                        .until(outbox::failure, Optional::isPresent)
+                        .orElseThrow())
+                .hasMessageContaining("do not delete rows");
+        rejection.remove();
+    }
+
+    @Test
+    void theOutboxSendsNoUncommittedRowWithReadUncommitted() throws Exception {
+        try (HikariDataSource dirty = new HikariDataSource()) {
+            dirty.setJdbcUrl(shop.pool.getJdbcUrl());
+            dirty.setTransactionIsolation("TRANSACTION_READ_UNCOMMITTED");
+            try (Outbox outbox = shop.outbox(shop.database(dirty));
+                    Connection connection = dirty.getConnection()) {
+                connection.setAutoCommit(false);
+                outbox.send(connection, shop.payments, "a", "a");
+                Shop.await(() -> outbox.failure().toString().contains("READ UNCOMMITTED"));
+                connection.rollback();
+            }
+        }
+        shop.send(shop.outbox(shop.database), List.of("b"));
+        assertThat(shop.valuesUntil(shop.payments, "b")).containsExactly("b");
+    }
+
+    @Test
+    void theOutboxRejectsARecordThatExceedsTheBufferOfItsProducer(ReferenceCluster kafka) throws Exception {
+        try (Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
+                        .property("buffer.memory", 200_000)
+                        .start();
+                Connection connection = shop.pool.getConnection()) {
+            connection.setAutoCommit(false);
+            assertThatThrownBy(() -> outbox.send(connection, shop.payments, "a", "x".repeat(300_000)))
+                    .hasMessageEndingWith("more than buffer.memory=200000");
+        }
+    }
+
+    @Test
+    void anInterceptorThatChangesValuesCausesNoDuplicateInTheOutbox(ReferenceCluster kafka) throws Exception {
+        AtomicBoolean sent = new AtomicBoolean();
+        AtomicBoolean failed = new AtomicBoolean();
+        Database failing = shop.database(ObservedDataSource.of(shop.pool, step -> {
+            if (sent.get() && !failed.getAndSet(true)) {
+                throw new SQLException("The connection is lost before the row is deleted", "08006");
+            }
+        }));
+        try (Outbox outbox = Outbox.builder(failing, kafka.bootstrapServers(), shop.name)
+                .property("interceptor.classes", Encoder.class.getName())
+                .property("sent", sent)
+                .start()) {
+            shop.send(outbox, List.of("one", "two"));
+            shop.awaitEmpty("outbox");
+        }
+
+        assertThat(failed).isTrue();
+        assertThat(shop.valuesUntil(shop.payments, "dHdv")).containsExactly("b25l", "dHdv");
+    }
+
+    @Test
+    void theOutboxDoesNotAdviseAStepThatItsRelayTakes(ReferenceCluster kafka) {
+        kafka.faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().answerWith(Errors.TRANSACTION_ABORTABLE);
+        Outbox outbox = shop.outbox(shop.database);
+
+        Shop.await(() -> outbox.failure().isPresent());
+
+        assertThat(outbox.failure().toString()).contains("init failed").doesNotContain("Next:");
+    }
+
+    @Test
+    void theOutboxSaysWhatToDoWithATimestampInMicroseconds() throws Exception {
+        Topic<String, String> strict = shop.topic("strict");
+        shop.create(strict, 1, Map.of("message.timestamp.after.max.ms", "3600000"));
+        Outbox outbox = shop.outbox(shop.database);
+        try (Connection connection = shop.pool.getConnection()) {
+            connection.setAutoCommit(false);
+            long micros = System.currentTimeMillis() * 1_000;
+            outbox.send(connection, strict, new ProducerRecord<>(strict.name(), null, micros, "a", "a"));
+            connection.commit();
+        }
+
+        Shop.await(() -> outbox.failure().toString().contains("InvalidTimestampException"));
+        assertThat(outbox.failure().toString()).contains("milliseconds since 1970");
+    }
+
+    @Test
+    void theOutboxSaysWhatToDoWithARowForAMissingPartition(ReferenceCluster kafka) throws Exception {
+        try (Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
+                        .property("max.block.ms", 1_000)
+                        .start();
+                Connection connection = shop.pool.getConnection()) {
+            connection.setAutoCommit(false);
+            outbox.send(connection, shop.payments, new ProducerRecord<>(shop.payments.name(), 99, "a", "a"));
+            connection.commit();
+
+            Shop.await(() -> outbox.failure().toString().contains("Partition 99"));
+            assertThat(outbox.failure().toString())
+                    .contains("respond within max.block.ms", "the partition does not exist, create it");
+        }
+    }
+
+    @Test
+    void aRelayThatClosesTakesOverFromAClosedOne() throws Exception {
+        Outbox active = shop.outbox(shop.database);
+        shop.send(active, List.of("a"));
+        shop.awaitEmpty("outbox");
+        AtomicInteger polls = new AtomicInteger();
+        Outbox standby = shop.outbox(shop.database(
+                ObservedDataSource.of(shop.pool, step -> polls.addAndGet(step.equals("after commit") ? 1 : 0))));
+        Shop.await(() -> polls.get() > 2);
+
+        active.close();
+        shop.send(standby, List.of("b"));
+        standby.close();
+
+        assertThat(shop.query("SELECT id FROM #outbox")).isEmpty();
+    }
+
+    @Test
+    void aRelayThatClosesDoesNotTakeOverFromASlowOne(ReferenceCluster kafka) throws Exception {
+        Outbox active = shop.outbox(shop.database);
+        shop.send(active, List.of("a"));
+        shop.awaitEmpty("outbox");
+        AtomicInteger polls = new AtomicInteger();
+        Database observed = shop.database(
+                ObservedDataSource.of(shop.pool, step -> polls.addAndGet(step.equals("after commit") ? 1 : 0)));
+        List<String> owner = shop.query("SELECT owner_id FROM #relay");
+
+        Outbox standby = Outbox.builder(observed, kafka.bootstrapServers(), shop.name)
+                .takeoverAfter(Duration.ofHours(1))
+                .start();
+        Shop.await(() -> polls.get() > 0);
+        FaultRule slow = kafka.faults().on(ApiKey.END_TXN).hold();
+        shop.send(standby, List.of("b"));
+        slow.awaitHit();
+        int before = polls.get();
+        Shop.await(() -> polls.get() > before + 1);
+        standby.close();
+
+        assertThat(shop.query("SELECT owner_id FROM #relay")).isEqualTo(owner);
+        slow.release();
+    }
+
+    @Test
+    void theOutboxKeepsTheSerdesOfTwoTypesOnOneTopic() throws Exception {
+        AtomicInteger created = new AtomicInteger();
+        Topic<String, Integer> amounts = Topic.of(shop.payments.name(), Serdes::String, () -> {
+            created.incrementAndGet();
+            return Serdes.Integer();
+        });
+        Outbox outbox = shop.outbox(shop.database);
+        try (Connection connection = shop.pool.getConnection()) {
+            connection.setAutoCommit(false);
+            for (int i = 0; i < 3; i++) {
+                outbox.send(connection, amounts, "key", i);
+                outbox.send(connection, shop.payments, "key", "text");
+            }
+        }
+
+        assertThat(created).hasValue(1);
+    }
+
+    @Test
+    void theStopMessageNamesTheOutboxIfItsSerdeFails() throws Exception {
+        Outbox outbox = shop.outbox(shop.database);
+        Topic<String, String> unconfigured = Topic.of(shop.payments.name(), Serdes::String, () -> {
+            throw new ConfigException("schema.registry.url is missing");
+        });
+        shop.order("a");
+        Processor processor =
+                shop.start((connection, order, outputs) -> outbox.send(connection, unconfigured, "key", "value"));
+        assertThat(Shop.stopMessage(processor)).contains("schema.registry.url", "properties of the outbox");
+    }
+
+    /** After a failure a relay keeps nothing in memory, so it continues as another instance would. */
+    @Test
+    void aRelayFailsBetweenEveryTwoSteps() throws Exception {
+        List<String> sent = new ArrayList<>();
+        Outbox withoutRelay = shop.outbox(shop.database);
+        withoutRelay.close();
+        for (int round = 0; round < 34; round++) {
+            AtomicInteger stepsLeft = new AtomicInteger(round);
+            sent.add("payment" + round);
+            shop.send(withoutRelay, List.of("payment" + round));
+            Outbox outbox = shop.outbox(shop.database(ObservedDataSource.of(shop.pool, step -> {
+                if (stepsLeft.getAndDecrement() == 0) {
+                    throw new SQLException("a lost connection " + step, "08006");
+                }
+            })));
+            Shop.await(() -> stepsLeft.get() < 0);
+            shop.awaitEmpty("outbox");
+            outbox.close();
+        }
+        assertThat(shop.valuesUntil(shop.payments, "payment33")).isEqualTo(sent);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anotherRelayTakesOverFromOneThatWaitsForItsCommit(boolean committed, ReferenceCluster kafka) throws Exception {
+        Fault commit = kafka.faults().on(ApiKey.END_TXN);
+        FaultRule held = committed ? commit.holdAnswer() : commit.hold();
+        Outbox zombie = shop.outbox(shop.database);
+        shop.send(zombie, List.of("a", "b"));
+        Shop.await(() -> held.hits() > 0);
+        Outbox next = shop.outbox(shop.database);
+        shop.awaitEmpty("outbox");
+        held.release();
+        zombie.close();
+        shop.send(next, List.of("c"));
+        assertThat(shop.valuesUntil(shop.payments, "c")).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    void theOutboxRejectsARecordForTheTopicOfItsRelay() throws Exception {
+        Outbox outbox = shop.outbox(shop.database);
+        var own = Topic.of(shop.name, Serdes::String, Serdes::String);
+        try (Connection connection = shop.pool.getConnection()) {
+            connection.setAutoCommit(false);
+            assertThatThrownBy(() -> outbox.send(connection, own, "key", "value"))
+                    .hasMessageContaining("Give the outbox another name");
+        }
+    }
+
+    @Test
+    void theRelayWarnsIfTheBrokersCreateItsTopicAgain() throws Exception {
+        Outbox outbox = shop.outbox(shop.database);
+        shop.send(outbox, List.of("a"));
+        shop.awaitEmpty("outbox");
+        try (CapturedLog log = new CapturedLog()) {
+            shop.admin.deleteTopics(Set.of(shop.name)).all().get();
+            shop.send(outbox, List.of("b"));
+
+            Shop.await(() -> !log.lines("has lost records or was created again").isEmpty());
+            outbox.close();
+            Outbox restarted = shop.outbox(shop.database);
+            Shop.await(() -> restarted.failure().toString().contains("cleanup.policy=delete"));
+            restarted.close();
+            assertThat(log.lines("was closed while its relay was failing")).hasSize(1);
+        }
+    }
+
+    @Test
+    @WithKafka(nodes = 3)
+    void theTopicOfTheRelayHasThreeReplicas(ReferenceCluster kafka) throws Exception {
+        assertReplicasOfTheRelayTopic(kafka, 3);
+    }
+
+    @Test
+    @WithKafka(nodes = 4, properties = "default.replication.factor=4")
+    void theTopicOfTheRelayHasMoreReplicasIfThatIsTheDefault(ReferenceCluster kafka) throws Exception {
+        assertReplicasOfTheRelayTopic(kafka, 4);
+    }
+
+    private void assertReplicasOfTheRelayTopic(ReferenceCluster kafka, int expected) throws Exception {
+        Outbox outbox = shop.outbox(shop.database);
+        shop.send(outbox, List.of("a"));
+        shop.valuesUntil(shop.payments, "a");
+
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()))) {
+            var topics =
+                    admin.describeTopics(List.of(shop.name)).allTopicNames().get();
+            assertThat(topics.values())
+                    .flatMap(TopicDescription::partitions)
+                    .flatMap(TopicPartitionInfo::replicas)
+                    .hasSize(expected);
+        }
+    }
+
+    @Test
+    void aFailureRemainsWhileAnotherRelayTriesTheSameRow(ReferenceCluster kafka) throws Exception {
+        FaultRule rejected = kafka.faults()
+                .on(ApiKey.PRODUCE)
+                .topic(shop.payments.name())
+                .everyTime()
+                .answerWith(Errors.INVALID_RECORD);
+        AtomicInteger commits = new AtomicInteger();
+        Outbox outbox = shop.outbox(shop.database(
+                ObservedDataSource.of(shop.pool, step -> commits.addAndGet(step.equals("after commit") ? 1 : 0))));
+        shop.send(outbox, List.of("a"));
+        Shop.await(() -> outbox.failure().isPresent());
+
+        int before = commits.get();
+        Shop.await(() -> {
+            shop.execute("UPDATE #relay SET owner_id = 'other', heartbeat = heartbeat + 1");
+            return commits.get() > before + 5;
+        });
+
+        assertThat(outbox.failure()).isPresent();
+        rejected.remove();
+        shop.execute("DELETE FROM #outbox");
+        Shop.await(() -> outbox.failure().isEmpty());
+    }
+
+    /** Encodes each value, and sets the flag in the property {@code sent}. */
+    public static final class Encoder implements ProducerInterceptor<byte[], byte[]> {
+        private AtomicBoolean sent = new AtomicBoolean();
+
+        @Override
+        public void configure(Map<String, ?> properties) {
+            sent = (AtomicBoolean) Objects.requireNonNull(properties.get("sent"));
+        }
+
+        @Override
+        public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
+            sent.set(true);
+            return new ProducerRecord<>(
+                    record.topic(), record.key(), Base64.getEncoder().encode(record.value()));
+        }
+
+        @Override
+        public void close() {}
+    }
+}
