@@ -283,15 +283,15 @@ final class CommitLoop {
         boolean refused = handleRejectedOutputs(batch, reason);
         Duration pause = error == null || refused ? Duration.ZERO : lane.backoff.beforeResend(batch, reason);
         if (!usable && lane.isStopping()) {
-            // The lane ends below, so the other producer must not begin to send the records again.
-            pause = Duration.ofDays(1);
-            if (error != null && !commits.isClosed()) {
+            // A lane that stops does not replace a producer, so the other one must not send the records again.
+            if (commits.closeAfterFailure(handedOver) && error != null) {
                 LOG.warn(
                         "{}: a transaction was not committed during the stop. Another instance or the next start"
                                 + " processes its input again. Reason: {}",
                         lane,
                         error.description());
             }
+            return;
         }
         commits.notCommitted(handedOver, pause);
         // A rejected record is now the next one to send, so a worker may take it even if the memory is full.

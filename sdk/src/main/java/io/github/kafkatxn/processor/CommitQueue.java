@@ -431,9 +431,7 @@ final class CommitQueue {
             previousPending = false;
             mustAbort = filling;
         } else {
-            while (previousPending && !closed) {
-                wait();
-            }
+            awaitPrevious();
             mustAbort = false;
             passTurn();
         }
@@ -443,14 +441,31 @@ final class CommitQueue {
         notifyAll();
     }
 
+    private synchronized void awaitPrevious() throws InterruptedException {
+        while (previousPending && !closed) {
+            wait();
+        }
+    }
+
     private void passTurn() {
         turn = 1 - turn;
         filling = false;
         notifyAll();
     }
 
-    synchronized boolean isClosed() {
-        return closed;
+    /**
+     * Like {@link #close}, but first lets the other producer finish the previous transaction.
+     *
+     * @param handedOver whether {@link #handOver} has returned true for the failed transaction
+     * @return false if the queue was already closed
+     */
+    synchronized boolean closeAfterFailure(boolean handedOver) throws InterruptedException {
+        boolean wasOpen = !closed;
+        if (!handedOver) {
+            awaitPrevious();
+        }
+        close();
+        return wasOpen;
     }
 
     /** Ends the loops of both producers. Records that are not committed yet stay uncommitted. */

@@ -136,9 +136,7 @@ final class FailedRecordTracker {
     private static @Nullable String configurationProblem(Throwable cause, boolean rejected, BufferedRecord record) {
         String message = StopReason.withoutPeriod(cause.getMessage());
         if (cause instanceof SerdeException) {
-            return message
-                    + ". Correct the serde, or the properties of the consumers and producers. If the transform calls Outbox.send or OutboxTemplate.send,"
-                    + " check the properties of that outbox too. Input: " + record;
+            return message + ". Input: " + record;
         }
         return !rejected && isAccessDenied(cause)
                 ? message + ". Correct the credentials or the permissions of the serde or the transform. Input: "

@@ -217,7 +217,7 @@ final class Lane {
             BufferedRecord record = worker.current();
             if (record != null && queues.contains(record.queue)) {
                 LOG.warn(
-                        "{}: interrupting the transform for {}, because this member has lost or released {}",
+                        "{}: interrupting the transform for {}, because this member no longer owns {}",
                         this,
                         record,
                         settings.shareGroup ? "the record" : "the partition");

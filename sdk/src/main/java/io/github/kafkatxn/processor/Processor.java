@@ -290,7 +290,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
         if (openLanes.decrementAndGet() == 0) {
             cluster.close();
             LOG.info(
-                    "{}: stopped. Records that are not committed are processed again after the next start",
+                    "{}: stopped. If a record was not committed, another instance or the next start processes it",
                     settings.name);
         }
     }

@@ -191,7 +191,7 @@ final class Settings {
                 deadLetters != null || !builder.shareGroup,
                 "a share group needs deadLetterTopic (Spring Boot: dead-letter-topic), because the broker drops a failed record at share.delivery.count.limit");
         if (deadLetters != null) {
-            Topic.requireValidName("deadLetterTopic", deadLetters);
+            PropertyChecks.checkTopicName("deadLetterTopic", deadLetters);
             require(
                     !builder.routes.containsKey(deadLetters),
                     "deadLetterTopic=" + deadLetters + " is also an input topic: the processor would read its own dead"

@@ -1,8 +1,8 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.internal.client.PropertyChecks;
 import java.util.Objects;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.apache.kafka.common.serialization.Serde;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  * @param <V> value type
  */
 public final class Topic<K, V> {
-    private static final Pattern VALID_NAME = Pattern.compile("(?!\\.{1,2}$)[\\w.-]{1,249}");
 
     private final String name;
     private final Supplier<? extends Serde<K>> keySerde;
@@ -50,7 +49,7 @@ public final class Topic<K, V> {
      */
     public static <K, V> Topic<K, V> of(
             String name, Supplier<? extends Serde<K>> keySerde, Supplier<? extends Serde<V>> valueSerde) {
-        requireValidName("topic", name);
+        PropertyChecks.checkTopicName("topic", name);
         return new Topic<>(
                 name, Objects.requireNonNull(keySerde, "keySerde"), Objects.requireNonNull(valueSerde, "valueSerde"));
     }
@@ -88,12 +87,5 @@ public final class Topic<K, V> {
     @Override
     public String toString() {
         return name;
-    }
-
-    static void requireValidName(String what, String name) {
-        if (!VALID_NAME.matcher(Objects.requireNonNull(name, what)).matches()) {
-            throw new IllegalArgumentException(what + "='" + name
-                    + "' must consist of 1 to 249 letters, digits, '.', '_' and '-', and must not be '.' or '..'");
-        }
     }
 }

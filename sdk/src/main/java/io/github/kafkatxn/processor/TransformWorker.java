@@ -95,8 +95,10 @@ final class TransformWorker {
         this.transforms = lane.transforms;
         this.commits = lane.commits;
         this.failures = lane.failures;
-        this.inputSerdes = new TopicSerdes(lane.settings.consumerProperties, lane.settings.producer.properties());
-        this.outputSerdes = new TopicSerdes(lane.settings.producer.properties(), lane.settings.consumerProperties);
+        this.inputSerdes =
+                new TopicSerdes("the consumers", lane.settings.consumerProperties, lane.settings.producer.properties());
+        this.outputSerdes =
+                new TopicSerdes("the producers", lane.settings.producer.properties(), lane.settings.consumerProperties);
     }
 
     void run() throws InterruptedException {

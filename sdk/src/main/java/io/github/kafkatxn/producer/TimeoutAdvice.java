@@ -4,6 +4,7 @@ import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
+import java.util.Map;
 import org.apache.kafka.clients.producer.ProducerConfig;
 
 /** Names the settings behind a timeout, because the exceptions of KafkaProducer do not. */
@@ -28,17 +29,13 @@ final class TimeoutAdvice {
      * shares a batch with a tiny record, KafkaProducer splits the batch again and again, and reports only a timeout.
      */
     static String ofDelivery(ProducerSettings settings) {
-        return "Check that the brokers (bootstrap.servers="
-                + settings.properties().get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG)
-                + ") are running and respond within request.timeout.ms="
-                + settings.properties().get(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG)
-                + " and max.block.ms=" + settings.maxBlock().toMillis()
-                + ". If they are slower, increase these properties."
-                + " Each record must arrive within delivery.timeout.ms="
-                + settings.properties().get(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG)
-                + ". If a transaction has many records, send fewer, or increase that property."
-                + " Check the in-sync replicas of the partitions, and the quota of the producer. With a quota, send"
-                + " fewer records in each transaction. Check that the topics and partitions exist, and that no record"
-                + " is larger than max.message.bytes of its topic.";
+        Map<String, Object> properties = settings.properties();
+        return "Check that the brokers (bootstrap.servers=" + properties.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG)
+                + ") are running, that the topics and partitions exist and have enough in-sync replicas, and that no record exceeds"
+                + " max.message.bytes of its topic. With a quota or large transactions, send fewer records in each"
+                + " transaction. With slow brokers, increase request.timeout.ms="
+                + properties.get(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG) + ", max.block.ms="
+                + settings.maxBlock().toMillis() + " and delivery.timeout.ms="
+                + properties.get(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG) + ".";
     }
 }

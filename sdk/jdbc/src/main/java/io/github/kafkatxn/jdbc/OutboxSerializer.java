@@ -59,7 +59,8 @@ final class OutboxSerializer implements AutoCloseable {
         Headers headers = new RecordHeaders(record.headers());
         byte[] encoded;
         LockedSerdes sameName = topics.computeIfAbsent(
-                name, absent -> new LockedSerdes(new TopicSerdes(properties, Map.of()), new ReentrantLock()));
+                name,
+                absent -> new LockedSerdes(new TopicSerdes("the outbox", properties, Map.of()), new ReentrantLock()));
         if (extraTopics.get() >= TopicSerdes.MAX_TOPICS) {
             closeUnlockedSerdes();
         }

@@ -1,13 +1,12 @@
 package io.github.kafkatxn.spring;
 
+import io.github.kafkatxn.internal.client.PropertyChecks;
 import io.github.kafkatxn.processor.ProcessorBuilder;
-import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.processor.TransformOrder;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.common.serialization.Serdes;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationPropertiesSource;
 import org.springframework.boot.context.properties.PropertyMapper;
@@ -76,10 +75,7 @@ public record ProcessorProperties(
     void applyTo(ProcessorBuilder<?> builder) {
         KafkaTxnProperties.requireResolved("group-id", groupId);
         KafkaTxnProperties.requireResolved("instance", instance);
-        for (String topic : outputTopics) {
-            // Topic.of checks the name.
-            KafkaTxnProperties.withPrefixInErrors("output-topics", () -> Topic.of(topic, Serdes::Void, Serdes::Void));
-        }
+        outputTopics.forEach(topic -> PropertyChecks.checkTopicName("output-topics", topic));
         PropertyMapper map = PropertyMapper.get();
         map.from(deadLetterTopic).to(builder::deadLetterTopic);
         map.from(instance).to(builder::instance);

@@ -83,7 +83,7 @@ class ConfigurationTest {
             instance=${POD}                          | instance=${POD} contains a placeholder without a value
             group-id=${GROUP}                        | group-id=${GROUP} contains a placeholder without a value
             dead-letter-topic=orders                 | is also an input topic
-            output-topics=payments receipts          | output-topics: topic='payments receipts' must
+            output-topics=payments receipts          | output-topics='payments receipts' must
             dead-leter-topic=orders-dead             | dead-leter-topic] were left unbound
             client-properties.request.timeout.ms=x   | request.timeout.ms
             consumer-properties.max.poll.records=x   | max.poll.records

@@ -4,10 +4,12 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
@@ -19,11 +21,26 @@ import org.slf4j.LoggerFactory;
 public final class PropertyChecks {
     private static final Logger LOG = LoggerFactory.getLogger(PropertyChecks.class);
     private static final int MAX_PORT = 65_535;
+    private static final Pattern TOPIC_NAME = Pattern.compile("(?!\\.{1,2}$)[\\w.-]{1,249}");
 
     /** Prevents repeated warnings, because processors and pools create many clients with the same properties. */
     private static final Set<String> CHECKED_NAMES = ConcurrentHashMap.newKeySet();
 
     private PropertyChecks() {}
+
+    /**
+     * Checks that Kafka allows the name of a topic.
+     *
+     * @param setting names the value in the message
+     * @param name the name of the topic
+     * @throws IllegalArgumentException if Kafka does not allow the name
+     */
+    public static void checkTopicName(String setting, String name) {
+        if (!TOPIC_NAME.matcher(Objects.requireNonNull(name, setting)).matches()) {
+            throw new IllegalArgumentException(setting + "='" + name
+                    + "' must consist of 1 to 249 letters, digits, '.', '_' and '-', and must not be '.' or '..'");
+        }
+    }
 
     /**
      * Checks the form of {@code bootstrap.servers}. Does not ask the DNS.

@@ -27,13 +27,18 @@ public final class TopicSerdes implements AutoCloseable {
     /** The limit for topics with the same name. An application may have one for each type of its events. */
     private static final int MAX_WITH_SAME_NAME = 50;
 
+    private final String owner;
     private final Map<String, Object> properties;
 
     /** In the order in which they were made. */
     private final Map<Topic<?, ?>, OfTopic<?, ?>> all = new LinkedHashMap<>();
 
-    /** The serdes receive the properties of both maps; {@code preferred} overrides {@code others}. */
-    public TopicSerdes(Map<String, Object> preferred, Map<String, Object> others) {
+    /**
+     * The serdes receive the properties of both maps; {@code preferred} overrides {@code others}. Error messages call
+     * them "the properties of" {@code owner}.
+     */
+    public TopicSerdes(String owner, Map<String, Object> preferred, Map<String, Object> others) {
+        this.owner = owner;
         this.properties = new HashMap<>(others);
         this.properties.putAll(preferred);
     }
@@ -42,8 +47,11 @@ public final class TopicSerdes implements AutoCloseable {
     public static final class SerdeException extends KafkaException {
         private static final long serialVersionUID = 1L;
 
-        SerdeException(Topic<?, ?> topic, Throwable cause) {
-            super("The serdes of the topic " + topic + " cannot be created or configured: " + cause, cause);
+        SerdeException(Topic<?, ?> topic, String owner, Throwable cause) {
+            super(
+                    "The serdes of the topic " + topic + " cannot be created or configured (" + cause
+                            + "). Correct the serdes, or the properties of " + owner,
+                    cause);
         }
     }
 
@@ -51,7 +59,7 @@ public final class TopicSerdes implements AutoCloseable {
      * The serdes of one topic. Asks each serde only once for its serializer or deserializer, because it may create a
      * new one at each call. It may also support only one of them.
      */
-    public static final class OfTopic<K, V> {
+    public final class OfTopic<K, V> {
         private final Topic<K, V> topic;
         private final Serde<K> key;
         private final Serde<V> value;
@@ -91,7 +99,7 @@ public final class TopicSerdes implements AutoCloseable {
                 return RecordData.withMetrics(
                         Objects.requireNonNull(plugin.get(), "serializer() or deserializer() has returned null"));
             } catch (Exception e) {
-                throw new SerdeException(topic, e);
+                throw new SerdeException(topic, owner, e);
             }
         }
 
@@ -166,7 +174,7 @@ public final class TopicSerdes implements AutoCloseable {
         } catch (Exception e) {
             Utils.closeQuietly(key, "key serde");
             Utils.closeQuietly(value, "value serde");
-            throw new SerdeException(topic, e);
+            throw new SerdeException(topic, owner, e);
         }
     }
 
