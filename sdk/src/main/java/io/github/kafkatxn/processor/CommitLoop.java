@@ -200,6 +200,8 @@ final class CommitLoop {
             transaction.send(output, (metadata, failure) -> {
                 if (failure != null) {
                     batch.failedOutputs.add(new FailedOutput(record, topic, failure));
+                } else if (!batch.hasDeliveredOutput) {
+                    batch.hasDeliveredOutput = true;
                 }
             });
         }
@@ -349,6 +351,12 @@ final class CommitLoop {
         }
         if (!refused.isEmpty() && rejectForbiddenOutputs(batch)) {
             return true;
+        }
+        if (isSlow(reason) && batch.hasDeliveredOutput && commits.usesSmallTransactions()) {
+            // The brokers work, but are too slow even for a small transaction. It contains a whole batch of onBatch.
+            batch.records.stream()
+                    .filter(record -> record.batch != null)
+                    .forEach(record -> failures.refused(record, reason.cause()));
         }
         if (refused.size() > 1 || isSlow(reason)) {
             commits.useSmallTransactions();

@@ -187,8 +187,8 @@ final class FailedRecordTracker {
     }
 
     /**
-     * Calls the transform again for a record, because a broker has rejected its output. Stops the processor if that
-     * output was a dead letter.
+     * Calls the transform again for a record, because a broker has rejected its output, or the outputs of its batch
+     * need too much time. Stops the processor if the rejected output was a dead letter.
      */
     void refused(BufferedRecord record, Throwable refusal) {
         if (record.deadLetter != null) {

@@ -181,8 +181,8 @@ final class Lane {
         }
         if (commits.requestCommit(all)) {
             LOG.warn(
-                    "{}: could not commit all outputs within half of the shutdown timeout. Input records that stay"
-                            + " uncommitted are processed again after the next start",
+                    "{}: could not commit all outputs within half of the shutdown timeout. If a record stays"
+                            + " uncommitted, another instance or the next start processes it",
                     this);
         }
         for (TransformWorker worker : workers) {
@@ -190,7 +190,7 @@ final class Lane {
             if (record != null) {
                 LOG.warn(
                         "{}: interrupting the transform for {}, which still runs after half of the shutdown "
-                                + "timeout. The record is processed again after the next start",
+                                + "timeout. Another instance or the next start processes the record again",
                         this,
                         record);
                 worker.interrupt(record);

@@ -276,10 +276,11 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
             awaitStop(stop.remaining());
             if (!lanes.stream().allMatch(Lane::hasEnded)) {
                 LOG.error(
-                        "{}: some threads still run after the shutdown timeout, probably because a broker does not"
+                        "{}: some threads still run after shutdownTimeout={}. Either that time is too short, or a broker does not"
                                 + " answer, a listener blocks, or a transform ignores its interrupt. The outputs of running transforms are"
                                 + " not committed. A thread dump shows where the threads wait",
-                        settings.name);
+                        settings.name,
+                        settings.shutdownTimeout);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -311,7 +311,7 @@ final class Settings {
                         : URLEncoder.encode(instance, StandardCharsets.UTF_8));
         require(
                 name.length() <= MAX_NAME_LENGTH,
-                "the group id and the URL-encoded instance name have " + name.length()
+                "the group id and the URL-encoded instance name, which is random by default, have " + name.length()
                         + " characters together, and the maximum is " + MAX_NAME_LENGTH + ". Shorten one of them");
         ProducerSettings.Builder producer = ProducerSettings.builder()
                 .transactionalId(name)

@@ -19,6 +19,10 @@ final class TransactionContents {
 
     /** The outputs that the producer could not deliver. Its I/O thread adds them. */
     final Queue<FailedOutput> failedOutputs = new ConcurrentLinkedQueue<>();
+
+    /** Whether a broker has acknowledged an output. The I/O thread of the producer sets this. */
+    volatile boolean hasDeliveredOutput;
+
     /** The last record of each partition. */
     final Map<PartitionQueue, BufferedRecord> last = new LinkedHashMap<>();
 

@@ -96,9 +96,9 @@ final class TransformWorker {
         this.commits = lane.commits;
         this.failures = lane.failures;
         this.inputSerdes =
-                new TopicSerdes("the consumers", lane.settings.consumerProperties, lane.settings.producer.properties());
+                new TopicSerdes("the processor", lane.settings.consumerProperties, lane.settings.producer.properties());
         this.outputSerdes =
-                new TopicSerdes("the producers", lane.settings.producer.properties(), lane.settings.consumerProperties);
+                new TopicSerdes("the processor", lane.settings.producer.properties(), lane.settings.consumerProperties);
     }
 
     void run() throws InterruptedException {

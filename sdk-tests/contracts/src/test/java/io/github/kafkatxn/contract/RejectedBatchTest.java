@@ -12,15 +12,18 @@ import io.github.kafkatxn.producer.TransactionListener;
 import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The outputs of a batch fill the memory of the lane, and a broker or the lane rejects them. */
+/** The outputs of a batch are too many for the memory of the lane or for one transaction. */
 @WithKafka
 @Timeout(180)
 class RejectedBatchTest {
@@ -81,6 +84,31 @@ class RejectedBatchTest {
         }
 
         assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("a", "b");
+    }
+
+    /** Each output needs its own request, so the brokers cannot receive the whole batch within one minute. */
+    @Test
+    void aBatchThatIsTooLargeForSlowBrokersContinuesOneByOne(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1");
+        List<String> keys = IntStream.range(0, 100).mapToObj(Integer::toString).toList();
+        keys.forEach(key -> kafka.produce("in", key, "order"));
+        kafka.faults().on(ApiKey.PRODUCE).topic("out").everyTime().delay(Duration.ofSeconds(1));
+        String large = "x".repeat(1_000);
+
+        try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
+                .producerProperty("batch.size", 1_000)
+                .onBatch(IN, (records, outputs) -> {
+                    if (records.size() == 1) {
+                        kafka.faults().clear();
+                    }
+                    records.forEach(record -> outputs.send(OUT, record.key(), large));
+                })
+                .build()) {
+            processor.start();
+            kafka.awaitLagZero("g");
+        }
+
+        assertThat(kafka.records("out")).extracting(TopicRecord::key).isEqualTo(keys);
     }
 
     /**

@@ -362,7 +362,9 @@ class OutboxOnH2Test {
         }
 
         Shop.await(() -> outbox.failure().toString().contains("InvalidTimestampException"));
-        assertThat(outbox.failure().toString()).contains("milliseconds since 1970");
+        assertThat(outbox.failure().toString())
+                .contains("milliseconds since 1970", "arrives after the later rows")
+                .doesNotContain("never be sent");
     }
 
     @Test

@@ -324,13 +324,15 @@ final class OutboxRelay {
         } else if (message.contains(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
                 || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
             change = "Increase that property of the outbox in all instances.";
-        } else if (error.cause() instanceof InvalidTimestampException) {
-            change = "A timestamp must be in milliseconds since 1970. If the timestamp is wrong, correct your code, and"
-                    + " replace the row with a new record. Otherwise change message.timestamp.before.max.ms or"
-                    + " message.timestamp.after.max.ms of the topic.";
         }
         if (error.description().endsWith("The record belongs to the topic " + name + ".")) {
             return " The rejected record is the position of the relay, so do not delete rows. " + change;
+        }
+        if (error.cause() instanceof InvalidTimestampException) {
+            return " All later rows wait. If the timestamp is correct, increase message.timestamp.before.max.ms or"
+                    + " message.timestamp.after.max.ms of the topic. If it is not in milliseconds since 1970, or wrong"
+                    + " for another reason, correct your code, delete the row, and send the record again. It then"
+                    + " arrives after the later rows, even after those with the same key.";
         }
         return " All later rows wait. " + change + " Delete the row only if its record must never be sent.";
     }

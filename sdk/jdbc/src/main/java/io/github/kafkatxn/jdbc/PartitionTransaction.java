@@ -166,14 +166,14 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
                 throw new SQLException(
                         "the row of this partition in the positions table is missing or has changed. If the transform catches"
                                 + " SQL exceptions, it must rethrow those that roll the transaction back. If the transform changes search_path or the"
-                                + " schema, name the schema in its SQL instead",
+                                + " schema, name the schema in the SQL statements instead",
                         "40000");
             }
         } catch (SQLException e) {
             if (SqlErrors.isMissingTable(e)) {
                 throw new TransformConfigException(
                         "Could not store the outputs for the input topic " + rows.topic() + ". If the transform changes"
-                                + " search_path or the schema, name the schema in its SQL instead. If the transform changes the role, it must reset"
+                                + " search_path or the schema, name the schema in the SQL statements instead. If the transform changes the role, it must reset"
                                 + " the role before it returns. Otherwise check the tables. "
                                 + database.missingTableAdvice(e));
             }

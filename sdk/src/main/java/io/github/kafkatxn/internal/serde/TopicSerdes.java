@@ -35,7 +35,7 @@ public final class TopicSerdes implements AutoCloseable {
 
     /**
      * The serdes receive the properties of both maps; {@code preferred} overrides {@code others}. Error messages call
-     * them "the properties of" {@code owner}.
+     * them "the Kafka properties of" {@code owner}.
      */
     public TopicSerdes(String owner, Map<String, Object> preferred, Map<String, Object> others) {
         this.owner = owner;
@@ -50,7 +50,7 @@ public final class TopicSerdes implements AutoCloseable {
         SerdeException(Topic<?, ?> topic, String owner, Throwable cause) {
             super(
                     "The serdes of the topic " + topic + " cannot be created or configured (" + cause
-                            + "). Correct the serdes, or the properties of " + owner,
+                            + "). Correct the serdes, or the Kafka properties of " + owner,
                     cause);
         }
     }
