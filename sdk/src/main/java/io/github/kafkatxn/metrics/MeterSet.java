@@ -69,10 +69,11 @@ final class MeterSet {
                 .tags(common)
                 .register(registry);
         if (before.contains(gauge)) {
-            throw new IllegalArgumentException("This registry already has the meter " + name + " with the tags "
-                    + common.stream().toList()
-                    + ". Close the other TransactionMetrics first, or give each of them its own"
-                    + " tag, as in create(registry, Tags.of(\"processor\", name)).");
+            throw new IllegalArgumentException(
+                    "This registry already has the meter " + name + " with the tags "
+                            + common.stream().toList()
+                            + ". Close the other TransactionMetrics first, or give each of them its own"
+                            + " tag, as in create(registry, Tags.of(\"processor\", name)). A MeterFilter must not remove that tag.");
         }
         added(gauge);
     }

@@ -168,6 +168,7 @@ final class CommitLoop {
             batch.isOld = isOld();
             records = commits.take(batch);
         }
+        batch.isSmall = separately;
         long flushStart = System.nanoTime();
         TxnError error = transaction.flush().error().orElse(null);
         batch.flushedSlowly =
@@ -283,6 +284,9 @@ final class CommitLoop {
         }
         lane.input().notCommitted(batch, reason);
         boolean refused = handleRejectedOutputs(batch, reason);
+        if (!refused) {
+            divideSlowBatches(batch, reason);
+        }
         Duration pause = error == null || refused ? Duration.ZERO : lane.backoff.beforeResend(batch, reason);
         if (!usable && lane.isStopping()) {
             // A lane that stops does not replace a producer, so the other one must not send the records again.
@@ -352,12 +356,6 @@ final class CommitLoop {
         if (!refused.isEmpty() && rejectForbiddenOutputs(batch)) {
             return true;
         }
-        if (isSlow(reason) && batch.hasDeliveredOutput && commits.usesSmallTransactions()) {
-            // The brokers work, but are too slow even for a small transaction. It contains a whole batch of onBatch.
-            batch.records.stream()
-                    .filter(record -> record.batch != null)
-                    .forEach(record -> failures.refused(record, reason.cause()));
-        }
         if (refused.size() > 1 || isSlow(reason)) {
             commits.useSmallTransactions();
         } else {
@@ -387,6 +385,21 @@ final class CommitLoop {
             }
         }
         return found;
+    }
+
+    /**
+     * Even a small transaction contains a whole batch of {@code onBatch}. If the brokers respond, but sending its
+     * outputs times out, the transform is called again for each record of the batch.
+     */
+    private void divideSlowBatches(TransactionContents batch, TxnError reason) {
+        if (batch.isSmall && batch.hasDeliveredOutput && reason.operation() == Operation.SEND && isSlow(reason)) {
+            for (BufferedRecord record : batch.records) {
+                if (record.batch != null) {
+                    batch.divided = true;
+                    failures.refused(record, reason.cause());
+                }
+            }
+        }
     }
 
     /** {@return whether the brokers may need more time than a transaction has} */

@@ -276,9 +276,9 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
             awaitStop(stop.remaining());
             if (!lanes.stream().allMatch(Lane::hasEnded)) {
                 LOG.error(
-                        "{}: some threads still run after shutdownTimeout={}. Either that time is too short, or a broker does not"
-                                + " answer, a listener blocks, or a transform ignores its interrupt. The outputs of running transforms are"
-                                + " not committed. A thread dump shows where the threads wait",
+                        "{}: some threads still run after shutdownTimeout={}. Possible causes: the timeout is too short, a"
+                                + " broker does not answer, a listener blocks, or a transform ignores its interrupt. The outputs of"
+                                + " running transforms are not committed. A thread dump shows where the threads wait",
                         settings.name,
                         settings.shutdownTimeout);
             }

@@ -206,12 +206,16 @@ final class Settings {
         Duration maxPollInterval = Duration.ofMillis(number(parsed, ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG));
         int session = number(parsed, ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG);
         int heartbeat = number(parsed, ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG);
+        require(heartbeat > 0, "heartbeat.interval.ms=" + heartbeat + " must be at least 1");
         require(
                 session > heartbeat,
                 "session.timeout.ms=" + session + " must be above heartbeat.interval.ms=" + heartbeat);
         int request = number(parsed, ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG);
         int wait = number(parsed, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG);
         require(request > 0, "request.timeout.ms=0 must be at least 1");
+        require(
+                number(parsed, ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG) > 0,
+                "default.api.timeout.ms=0 must be at least 1");
         require(
                 request > wait || number(parsed, ConsumerConfig.FETCH_MIN_BYTES_CONFIG) <= 1,
                 "request.timeout.ms=" + request + " must be above fetch.max.wait.ms=" + wait
@@ -311,8 +315,9 @@ final class Settings {
                         : URLEncoder.encode(instance, StandardCharsets.UTF_8));
         require(
                 name.length() <= MAX_NAME_LENGTH,
-                "the group id and the URL-encoded instance name, which is random by default, have " + name.length()
-                        + " characters together, and the maximum is " + MAX_NAME_LENGTH + ". Shorten one of them");
+                "the prefix <group id>/<instance> of the transactional ids has " + name.length()
+                        + " characters, and the maximum is " + MAX_NAME_LENGTH + ". Shorten the group id"
+                        + (instance == null ? "" : " or the instance name"));
         ProducerSettings.Builder producer = ProducerSettings.builder()
                 .transactionalId(name)
                 .properties(properties)

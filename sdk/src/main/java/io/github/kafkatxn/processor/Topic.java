@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  * @param <V> value type
  */
 public final class Topic<K, V> {
-
     private final String name;
     private final Supplier<? extends Serde<K>> keySerde;
     private final Supplier<? extends Serde<V>> valueSerde;

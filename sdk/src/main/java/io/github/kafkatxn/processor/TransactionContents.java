@@ -37,6 +37,12 @@ final class TransactionContents {
      */
     boolean flushedSlowly;
 
+    /** The lane has kept the transaction small, because an earlier one has failed. */
+    boolean isSmall;
+
+    /** The transaction has failed, and the lane has discarded the outputs of its batches. */
+    boolean divided;
+
     /** The transaction accepts no more records. */
     boolean complete;
 

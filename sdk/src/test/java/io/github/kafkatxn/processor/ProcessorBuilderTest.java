@@ -42,6 +42,8 @@ class ProcessorBuilderTest {
                                 .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {}),
                         "needs deadLetterTopic"),
                 Arguments.of(builder(servers).consumerProperty("request.timeout.ms", 0), "at least 1"),
+                Arguments.of(builder(servers).consumerProperty("default.api.timeout.ms", 0), "at least 1"),
+                Arguments.of(builder(servers).consumerProperty("heartbeat.interval.ms", -1), "at least 1"),
                 Arguments.of(
                         builder(servers).producerProperty("request.timeout.ms", Integer.MAX_VALUE),
                         "plus request.timeout.ms=2147483647"),

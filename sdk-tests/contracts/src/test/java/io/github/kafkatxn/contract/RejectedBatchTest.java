@@ -1,10 +1,12 @@
 package io.github.kafkatxn.contract;
 
+import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Topic;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
@@ -95,20 +98,49 @@ class RejectedBatchTest {
         kafka.faults().on(ApiKey.PRODUCE).topic("out").everyTime().delay(Duration.ofSeconds(1));
         String large = "x".repeat(1_000);
 
-        try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
-                .producerProperty("batch.size", 1_000)
-                .onBatch(IN, (records, outputs) -> {
-                    if (records.size() == 1) {
-                        kafka.faults().clear();
-                    }
-                    records.forEach(record -> outputs.send(OUT, record.key(), large));
-                })
-                .build()) {
+        try (CapturedLog log = new CapturedLog();
+                var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
+                        .producerProperty("batch.size", 1_000)
+                        .onBatch(IN, (records, outputs) -> {
+                            if (records.size() == 1) {
+                                kafka.faults().clear();
+                            }
+                            records.forEach(record -> outputs.send(OUT, record.key(), large));
+                        })
+                        .build()) {
             processor.start();
             kafka.awaitLagZero("g");
+            assertThat(log.lines("was not committed; trying again")).isNotEmpty();
         }
 
         assertThat(kafka.records("out")).extracting(TopicRecord::key).isEqualTo(keys);
+    }
+
+    @Test
+    void aBatchThatHasOnlyWaitedForASlowCommitIsNotDivided(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1");
+        kafka.produce("in", null, "a");
+        kafka.produce("in", null, "b");
+        FaultRule outage = kafka.faults().on(ApiKey.END_TXN).everyTime().answerWith(Errors.COORDINATOR_NOT_AVAILABLE);
+        ProcessorEvents events = new ProcessorEvents();
+        AtomicInteger calls = new AtomicInteger();
+
+        try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
+                .listener(events)
+                .onBatch(IN, (records, outputs) -> {
+                    eventually("the commit of the start offset").until(() -> outage.hits() > 0);
+                    calls.incrementAndGet();
+                    records.forEach(record -> outputs.send(OUT, null, record.value()));
+                })
+                .build()) {
+            processor.start();
+            eventually("a failed commit").until(() -> !events.repeats().isEmpty());
+            outage.remove();
+            kafka.awaitLagZero("g");
+        }
+
+        assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("a", "b");
+        assertThat(calls).hasValue(1);
     }
 
     /**

@@ -330,9 +330,10 @@ final class OutboxRelay {
         }
         if (error.cause() instanceof InvalidTimestampException) {
             return " All later rows wait. If the timestamp is correct, increase message.timestamp.before.max.ms or"
-                    + " message.timestamp.after.max.ms of the topic. If it is not in milliseconds since 1970, or wrong"
-                    + " for another reason, correct your code, delete the row, and send the record again. It then"
-                    + " arrives after the later rows, even after those with the same key.";
+                    + " message.timestamp.after.max.ms of the topic. Otherwise correct your code; a timestamp must be in"
+                    + " milliseconds since 1970. Then save a copy of the row, whose column content contains the bytes of"
+                    + " the key and the value. Delete the row, and send the corrected record. It arrives after the later"
+                    + " rows, even after those with the same key.";
         }
         return " All later rows wait. " + change + " Delete the row only if its record must never be sent.";
     }
