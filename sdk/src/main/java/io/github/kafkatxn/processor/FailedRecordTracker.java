@@ -246,7 +246,13 @@ final class FailedRecordTracker {
         Throwable thrown = WrappedThrowable.unwrap(failure);
         String message =
                 "{}: could not process a batch of {} records that starts at {}; trying them one by one. Reason: {}";
-        if (batchWarnings.allows(
+        if (lane.isStopping()) {
+            LOG.info(
+                    "{}: the batch that starts at {} has failed during the stop, and stays unprocessed: {}",
+                    lane,
+                    batch.get(0),
+                    thrown.toString());
+        } else if (batchWarnings.allows(
                 List.of(thrown.getClass(), batch.get(0).queue.partition.topic()))) {
             LOG.warn(message, lane, batch.size(), batch.get(0), thrown.toString(), thrown);
         } else {

@@ -200,6 +200,7 @@ final class Settings {
         Map<String, Object> consumer = consumerProperties(builder);
         PropertyChecks.checkServers(consumer);
         PropertyChecks.checkSocketBuffers(consumer);
+        PropertyChecks.checkClientId(consumer);
         PropertyChecks.warnOfMisspeltNames(consumer);
         Object reset = consumer.remove(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG);
         Map<String, Object> parsed = parse(consumer);
@@ -317,7 +318,7 @@ final class Settings {
                 name.length() <= MAX_NAME_LENGTH,
                 "the prefix <group id>/<instance> of the transactional ids has " + name.length()
                         + " characters, and the maximum is " + MAX_NAME_LENGTH + ". Shorten the group id"
-                        + (instance == null ? "" : " or the instance name"));
+                        + (instance == null ? "" : " or the instance name, which is URL-encoded there"));
         ProducerSettings.Builder producer = ProducerSettings.builder()
                 .transactionalId(name)
                 .properties(properties)

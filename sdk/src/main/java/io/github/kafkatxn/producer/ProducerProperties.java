@@ -72,6 +72,7 @@ final class ProducerProperties {
         Map<String, Object> parsed = parse(properties);
         PropertyChecks.checkServers(properties);
         PropertyChecks.checkSocketBuffers(properties);
+        PropertyChecks.checkClientId(properties);
         PropertyChecks.warnOfMisspeltNames(properties);
         long transaction = number(parsed, ProducerConfig.TRANSACTION_TIMEOUT_CONFIG);
         long delivery = number(parsed, ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG);

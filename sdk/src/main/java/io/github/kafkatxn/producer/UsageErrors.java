@@ -59,13 +59,13 @@ final class UsageErrors {
                         operation,
                         Action.STOP,
                         "a transaction is open.",
-                        "commit or abort it on the thread that began it, or discard it: recreate() returns a new producer.");
+                        "commit or abort it on the thread that began it, or call recreate(), which discards the transaction and returns a new producer.");
             case MUST_ABORT ->
                 refused(
                         operation,
                         Action.STOP,
                         "a failed transaction is open.",
-                        "abort it on the thread that began it, or discard it: recreate() returns a new producer.");
+                        "abort it on the thread that began it, or call recreate(), which discards the transaction and returns a new producer.");
             case COMMIT_PENDING ->
                 ErrorBuilder.from(refused(
                                 operation,

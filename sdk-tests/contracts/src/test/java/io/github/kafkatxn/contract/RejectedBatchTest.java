@@ -26,7 +26,7 @@ import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The outputs of a batch are too many for the memory of the lane or for one transaction. */
+/** When the processor calls the transform again for each record of a batch, and when it does not. */
 @WithKafka
 @Timeout(180)
 class RejectedBatchTest {
@@ -141,6 +141,30 @@ class RejectedBatchTest {
 
         assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("a", "b");
         assertThat(calls).hasValue(1);
+    }
+
+    @Test
+    void aBatchThatFailsDuringTheStopAnnouncesNoRetry(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("in:1");
+        kafka.produce("in", null, "a");
+        kafka.produce("in", null, "b");
+        CompletableFuture<Boolean> called = new CompletableFuture<>();
+        CompletableFuture<Boolean> poolOpen = new CompletableFuture<>();
+
+        try (CapturedLog log = new CapturedLog()) {
+            try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
+                    .onBatch(IN, (records, outputs) -> {
+                        called.complete(true);
+                        poolOpen.get();
+                    })
+                    .build()) {
+                processor.start();
+                called.get();
+                processor.stop();
+                poolOpen.completeExceptionally(new IllegalStateException("the pool is closed"));
+            }
+            assertThat(log.lines("one by one")).isEmpty();
+        }
     }
 
     /**

@@ -362,9 +362,18 @@ class OutboxOnH2Test {
         }
 
         Shop.await(() -> outbox.failure().toString().contains("InvalidTimestampException"));
-        assertThat(outbox.failure().toString())
-                .contains("milliseconds since 1970", "arrives after the later rows")
-                .doesNotContain("never be sent");
+        assertThat(outbox.failure().toString()).contains("milliseconds since 1970", "arrives after the later rows");
+    }
+
+    @Test
+    void theOutboxDoesNotAdviseRemovingTheCompactionForARowWithoutAKey() throws Exception {
+        Topic<String, String> compacted = shop.topic("compacted");
+        shop.create(compacted, 1, Map.of("cleanup.policy", "compact"));
+        Outbox outbox = shop.outbox(shop.database);
+        shop.send(outbox, compacted, List.of("a"), List.of());
+
+        Shop.await(() -> outbox.failure().toString().contains("InvalidRecordException"));
+        assertThat(outbox.failure().toString()).contains("Do not remove the compaction", "corrected record");
     }
 
     @Test

@@ -95,7 +95,7 @@ public final class Outbox implements AutoCloseable {
                     + ", so it cannot send records to that topic. Give the outbox another name, such as " + name
                     + "-outbox. If the relay has created the topic, it has cleanup.policy=compact, so Kafka"
                     + " would delete older records with the same key. In that case, set cleanup.policy=delete"
-                    + " after the renaming. Consumers must skip the records of the relay, whose keys begin with "
+                    + " after you rename the outbox. Consumers must skip the records of the relay, whose keys begin with "
                     + name + "/");
         }
         if (connection.getAutoCommit()) {
@@ -199,7 +199,8 @@ public final class Outbox implements AutoCloseable {
          * @return this
          */
         public Builder pollInterval(Duration interval) {
-            this.pollInterval = inRange("pollInterval", interval, Duration.ofMillis(1), Duration.ofSeconds(1));
+            this.pollInterval =
+                    inRange("pollInterval", interval, Duration.ofMillis(1), Duration.ofSeconds(1), "1 ms to 1 s");
             return this;
         }
 
@@ -211,7 +212,8 @@ public final class Outbox implements AutoCloseable {
          * @return this
          */
         public Builder takeoverAfter(Duration time) {
-            this.takeoverAfter = inRange("takeoverAfter", time, Duration.ofSeconds(3), Duration.ofHours(1));
+            this.takeoverAfter =
+                    inRange("takeoverAfter", time, Duration.ofSeconds(3), Duration.ofHours(1), "3 s to 1 hour");
             return this;
         }
 
@@ -227,10 +229,9 @@ public final class Outbox implements AutoCloseable {
             return outbox;
         }
 
-        private static Duration inRange(String name, Duration value, Duration from, Duration to) {
+        private static Duration inRange(String name, Duration value, Duration from, Duration to, String range) {
             if (Objects.requireNonNull(value, name).compareTo(from) < 0 || value.compareTo(to) > 0) {
-                throw new IllegalArgumentException(
-                        name + "=" + value + " must be from " + from.toMillis() + " ms to " + to.toMillis() + " ms");
+                throw new IllegalArgumentException(name + "=" + value + " must be from " + range);
             }
             return value;
         }

@@ -24,6 +24,7 @@ import java.util.regex.Pattern;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.ApplicationRecoverableException;
 import org.apache.kafka.common.errors.InvalidTimestampException;
@@ -285,8 +286,7 @@ final class OutboxRelay {
                     "Could not send " + describe(records) + ": " + error.description()
                             + (records.size() == 1
                                     ? adviceForRow(
-                                            error,
-                                            records.values().iterator().next().topic())
+                                            error, records.values().iterator().next())
                                     : " The relay retries with smaller batches. If one row fails, a later message names it."),
                     error.cause());
         }
@@ -302,40 +302,44 @@ final class OutboxRelay {
 
     private String describe(SortedMap<Long, ProducerRecord<byte[], byte[]>> records) {
         String rows = records.size() > 1 ? records.size() + " rows" : "the row with id " + records.firstKey();
-        return rows + " of " + tables.table() + " to the topics "
+        return rows + " of " + tables.table() + " to "
                 + records.values().stream()
                         .map(ProducerRecord::topic)
                         .distinct()
                         .toList();
     }
 
-    private String adviceForRow(TxnError error, String topic) {
+    private String adviceForRow(TxnError error, ProducerRecord<byte[], byte[]> record) {
         // KafkaProducer reports a missing topic or partition with the same timeout as unavailable brokers. The timeout
         // may also be about the position topic.
         String message = String.valueOf(error.cause().getMessage());
-        boolean missing = message.matches("(?s).*[Tt]opic " + Pattern.quote(topic) + " .*not present in metadata.*");
+        boolean missing =
+                message.matches("(?s).*[Tt]opic " + Pattern.quote(record.topic()) + " .*not present in metadata.*");
         if (!missing && !error.recordLevel()) {
             return "";
         }
-        String change = "Make the topic accept the record.";
+        String change = "If the record is correct, make the topic accept it.";
         if (missing) {
             change = "Check that the brokers respond within max.block.ms; if they are slower, increase it."
                     + " If the topic or the partition does not exist, create it.";
         } else if (message.contains(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
                 || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
             change = "Increase that property of the outbox in all instances.";
+        } else if (error.cause() instanceof InvalidTimestampException) {
+            change = "A timestamp must be in milliseconds since 1970. If the timestamp is correct, increase"
+                    + " message.timestamp.before.max.ms or message.timestamp.after.max.ms of the topic.";
         }
         if (error.description().endsWith("The record belongs to the topic " + name + ".")) {
             return " The rejected record is the position of the relay, so do not delete rows. " + change;
         }
-        if (error.cause() instanceof InvalidTimestampException) {
-            return " All later rows wait. If the timestamp is correct, increase message.timestamp.before.max.ms or"
-                    + " message.timestamp.after.max.ms of the topic. Otherwise correct your code; a timestamp must be in"
-                    + " milliseconds since 1970. Then save a copy of the row, whose column content contains the bytes of"
-                    + " the key and the value. Delete the row, and send the corrected record. It arrives after the later"
-                    + " rows, even after those with the same key.";
+        if (error.cause() instanceof InvalidRecordException && record.key() == null) {
+            change = "A compacted topic needs a key in each record. Do not remove the compaction if the topic needs its"
+                    + " old records: Kafka would delete all records that are older than retention.ms.";
         }
-        return " All later rows wait. " + change + " Delete the row only if its record must never be sent.";
+        return " All later rows wait. " + change
+                + " Delete the row only if its record is wrong, and save a copy first: the column 'content' contains"
+                + " the key and the value. If you replace a deleted row with a corrected record, that record arrives"
+                + " after the later rows, even after those with the same key.";
     }
 
     private void failed(Throwable cause) {
