@@ -82,8 +82,8 @@ public final class KafkaTxnAutoConfiguration {
             KafkaTxnProperties properties,
             ProcessorFactory factory,
             Instrumentation instrumentation,
-            Environment environment) {
-        Processors processors = new Processors(definitions, properties.processors(), factory, environment);
+            ApplicationContext context) {
+        Processors processors = new Processors(definitions, properties.processors(), factory, context);
         processors.all().forEach(instrumentation::registerState);
         return processors;
     }

@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
@@ -17,6 +18,7 @@ import org.springframework.boot.context.properties.bind.PropertySourcesPlacehold
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.env.Environment;
 
@@ -33,7 +35,7 @@ public final class Processors implements SmartLifecycle {
             Map<String, ProcessorDefinition> definitions,
             Map<String, ProcessorProperties> properties,
             ProcessorFactory factory,
-            Environment environment) {
+            ApplicationContext context) {
         for (String key : properties.keySet()) {
             if (definitions.keySet().stream().noneMatch(name -> prefix(name).equals(prefix(key)))) {
                 throw new IllegalArgumentException(
@@ -45,8 +47,11 @@ public final class Processors implements SmartLifecycle {
         // The map has a separate entry for each spelling of a name, so this binds the properties of each bean again.
         Map<List<String>, String> instances = new HashMap<>();
         definitions.forEach((name, definition) -> {
-            ProcessorProperties own =
-                    binder(environment, name).bindOrCreate(prefix(name), Bindable.of(ProcessorProperties.class), null);
+            if (!context.containsLocalBean(name) && isRunBy(context.getParent(), name)) {
+                return;
+            }
+            ProcessorProperties own = binder(context.getEnvironment(), name)
+                    .bindOrCreate(prefix(name), Bindable.of(ProcessorProperties.class), null);
             String other = own.groupId() == null || own.instance() == null
                     ? null
                     : instances.put(List.of(own.groupId(), own.instance()), name);
@@ -57,6 +62,14 @@ public final class Processors implements SmartLifecycle {
             }
             all.put(name, new ManagedProcessor(name, definition, own, factory));
         });
+    }
+
+    /** A child context also sees the definitions of its ancestors, which may have the starter too. */
+    private static boolean isRunBy(@Nullable ApplicationContext ancestor, String name) {
+        return ancestor != null
+                && (ancestor.getBeansOfType(Processors.class).values().stream()
+                                .anyMatch(processors -> processors.all.containsKey(name))
+                        || isRunBy(ancestor.getParent(), name));
     }
 
     /** Spring Boot finds a variable with {@code CARD_PAYMENTS} only under a name with {@code card-payments}. */

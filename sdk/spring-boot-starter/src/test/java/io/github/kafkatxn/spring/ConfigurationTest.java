@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration;
 import org.springframework.boot.kafka.autoconfigure.KafkaConnectionDetails;
 import org.springframework.boot.kafka.autoconfigure.KafkaProperties;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -247,5 +248,20 @@ class ConfigurationTest {
 
     private static void assertFails(ApplicationContextRunner application, String message) {
         application.run(context -> assertThat(context).getFailure().hasStackTraceContaining(message));
+    }
+
+    @Test
+    @WithKafka
+    void aChildContextDoesNotRunTheProcessorsOfItsParentAgain(ReferenceCluster kafka) {
+        application(kafka, PAY)
+                .withPropertyValues(PREFIX + "lanes=1")
+                .run(parent -> new ApplicationContextRunner()
+                        .withConfiguration(
+                                AutoConfigurations.of(KafkaAutoConfiguration.class, KafkaTxnAutoConfiguration.class))
+                        .withParent(parent)
+                        .run(child -> {
+                            assertThat(parent.getBean(Processors.class).all()).containsOnlyKeys("payments");
+                            assertThat(child.getBean(Processors.class).all()).isEmpty();
+                        }));
     }
 }
