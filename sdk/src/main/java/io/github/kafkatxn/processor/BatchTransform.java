@@ -7,8 +7,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
  * The application's code for several input records at once, for example for one database query instead of a hundred.
  *
  * <p>The rules of {@link RecordTransform} apply to the batch as a whole. The processor calls the transform again for
- * each record of a batch if a broker rejects an output, or if sending the outputs times out repeatedly although a
- * broker responds. These calls can run after the calls for later batches; the outputs still keep their order.
+ * each record of a batch if a broker rejects an output, or if the brokers accept only some of the outputs in time and
+ * several retries do not help. These calls can run after the calls for later batches; the outputs still keep their
+ * order.
  *
  * @param <K> key type of the input
  * @param <V> value type of the input

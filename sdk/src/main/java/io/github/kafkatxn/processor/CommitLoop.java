@@ -190,6 +190,10 @@ final class CommitLoop {
             Transaction<byte[], byte[]> transaction,
             @Nullable RecordParts parts) {
         for (ProducerRecord<byte[], byte[]> output : record.outputs) {
+            if (!batch.failedOutputs.isEmpty()) {
+                // The transaction cannot commit. A closed producer would log a warning for each further output.
+                return;
+            }
             String topic = output.topic();
             batch.topics.add(topic);
             if (parts != null
@@ -260,6 +264,7 @@ final class CommitLoop {
         }
         boolean firstTimeoutAfterSplit = timedOutAfterSplit && lane.topicLimits.timedOutAfterSplit();
         boolean usable = false;
+        boolean hasMoreTime = false;
         if (handedOver && reason.inDoubt()) {
             // The next transaction must not commit before the outcome of this one is known.
             Optional<Boolean> wasCommitted =
@@ -277,14 +282,12 @@ final class CommitLoop {
                 usable = false;
                 // More time does not help if a record is too large. But if the next transaction times out too, the
                 // splits may have been harmless.
-                if (!firstTimeoutAfterSplit) {
-                    allowMoreTime();
-                }
+                hasMoreTime = !firstTimeoutAfterSplit && allowMoreTime();
             }
         }
         lane.input().notCommitted(batch, reason);
         boolean refused = handleRejectedOutputs(batch, reason);
-        if (!refused) {
+        if (!refused && !hasMoreTime) {
             divideSlowBatches(batch, reason);
         }
         Duration pause = error == null || refused ? Duration.ZERO : lane.backoff.beforeResend(batch, reason);
@@ -388,8 +391,8 @@ final class CommitLoop {
     }
 
     /**
-     * Even a small transaction contains a whole batch of {@code onBatch}. If the brokers respond, but sending its
-     * outputs times out, the transform is called again for each record of the batch.
+     * Even a small transaction contains a whole batch of {@code onBatch}. If the brokers accept only some of its
+     * outputs in time, the transform is called again for each record of the batch.
      */
     private void divideSlowBatches(TransactionContents batch, TxnError reason) {
         if (batch.isSmall && batch.hasDeliveredOutput && reason.operation() == Operation.SEND && isSlow(reason)) {
@@ -469,8 +472,9 @@ final class CommitLoop {
     private TxnError withAdvice(TxnError initFailure) {
         String advice = "";
         if (initFailure.cause() instanceof InvalidTxnTimeoutException) {
-            advice = " If you have not set transaction.timeout.ms, decrease delivery.timeout.ms or request.timeout.ms,"
-                    + " from which the processor derives it.";
+            advice =
+                    " If you have not set transaction.timeout.ms, decrease delivery.timeout.ms, request.timeout.ms or linger.ms,"
+                            + " from which the processor derives it.";
         } else if (initFailure.cause() instanceof TransactionalIdAuthorizationException) {
             advice = " A processor uses many ids, so allow Write on the transactional id " + lane.settings.groupId
                     + " with the pattern type PREFIXED.";
@@ -482,16 +486,20 @@ final class CommitLoop {
     /**
      * Doubles the transaction timeout and the call timeout of the next producer, up to one minute or the maximum of the
      * brokers.
+     *
+     * @return false if the timeouts cannot grow
      */
-    private void allowMoreTime() {
+    private boolean allowMoreTime() {
         Duration doubled = settings.transactionTimeout().multipliedBy(2);
-        if (doubled.compareTo(longestTransaction) <= 0) {
-            settings = settings.toBuilder()
-                    .transactionTimeout(doubled)
-                    .callTimeout(Duration.ofMillis(Math.min(
-                            Integer.MAX_VALUE, 2 * settings.callTimeout().toMillis())))
-                    .build();
+        if (doubled.compareTo(longestTransaction) > 0) {
+            return false;
         }
+        settings = settings.toBuilder()
+                .transactionTimeout(doubled)
+                .callTimeout(Duration.ofMillis(
+                        Math.min(Integer.MAX_VALUE, 2 * settings.callTimeout().toMillis())))
+                .build();
+        return true;
     }
 
     private TransactionalProducer<byte[], byte[]> create() {

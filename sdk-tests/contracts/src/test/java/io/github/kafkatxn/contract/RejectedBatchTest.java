@@ -89,7 +89,7 @@ class RejectedBatchTest {
         assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("a", "b");
     }
 
-    /** Each output needs its own request, so the brokers cannot receive the whole batch within one minute. */
+    /** Each output needs its own request, so the brokers cannot receive the whole batch in time. */
     @Test
     void aBatchThatIsTooLargeForSlowBrokersContinuesOneByOne(ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1");
@@ -101,6 +101,9 @@ class RejectedBatchTest {
         try (CapturedLog log = new CapturedLog();
                 var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
                         .producerProperty("batch.size", 1_000)
+                        .producerProperty("transaction.timeout.ms", 60_000)
+                        .producerProperty("delivery.timeout.ms", 6_000)
+                        .producerProperty("request.timeout.ms", 5_000)
                         .onBatch(IN, (records, outputs) -> {
                             if (records.size() == 1) {
                                 kafka.faults().clear();

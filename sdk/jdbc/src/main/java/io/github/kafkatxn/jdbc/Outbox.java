@@ -129,7 +129,7 @@ public final class Outbox implements AutoCloseable {
 
     /**
      * {@return why the relay of this instance cannot send records now; empty if it works, or if another relay sends
-     * them}
+     * them} The relay can need about 30 s to notice that the brokers are unavailable.
      */
     public Optional<Throwable> failure() {
         return relay.failure();

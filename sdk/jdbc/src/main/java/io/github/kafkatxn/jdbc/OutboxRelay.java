@@ -333,12 +333,13 @@ final class OutboxRelay {
             return " The rejected record is the position of the relay, so do not delete rows. " + change;
         }
         if (error.cause() instanceof InvalidRecordException && record.key() == null) {
-            change = "A compacted topic needs a key in each record. Do not remove the compaction if the topic needs its"
-                    + " old records: Kafka would delete all records that are older than retention.ms.";
+            change =
+                    "This record has no key, but a compacted topic needs one. Do not remove the compaction if the topic"
+                            + " needs its old records: Kafka would delete all records that are older than retention.ms.";
         }
         return " All later rows wait. " + change
                 + " Delete the row only if its record is wrong, and save a copy first: the column 'content' contains"
-                + " the key and the value. If you replace a deleted row with a corrected record, that record arrives"
+                + " the key and the value in a binary format. If you replace a deleted row with a corrected record, that record arrives"
                 + " after the later rows, even after those with the same key.";
     }
 

@@ -219,7 +219,7 @@ public final class Preflight {
                     Severity.ERROR,
                     "transaction.timeout.ms=" + millis
                             + " is above transaction.max.timeout.ms of the brokers. Decrease it. If you have not set it,"
-                            + " decrease delivery.timeout.ms or request.timeout.ms, from which the processor derives it");
+                            + " decrease delivery.timeout.ms, request.timeout.ms or linger.ms, from which the processor derives it");
         }
     }
 
