@@ -8,7 +8,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
  *
  * <p>The rules of {@link RecordTransform} apply to the batch as a whole. The processor calls the transform again for
  * each record of a batch if a broker rejects an output, or if the brokers accept only some of the outputs in time and
- * several retries do not help. These calls can run after the calls for later batches; the outputs still keep their
+ * sending them again does not help. These calls can run after the calls for later batches; the outputs still keep their
  * order.
  *
  * @param <K> key type of the input

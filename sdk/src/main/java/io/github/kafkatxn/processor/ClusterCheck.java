@@ -187,7 +187,7 @@ final class ClusterCheck {
         }
         if (limit == settings.maxDeliveries) {
             LOG.warn(
-                    "{}: {}={} of the share group equals maxDeliveries. So the broker can drop a failing record"
+                    "{}: {}={} of the share group equals maxDeliveries, so the broker can drop a failing record"
                             + " if the processor stops. Increase share.delivery.count.limit (see the guide share-groups.md),"
                             + " or decrease maxDeliveries",
                     settings.name,

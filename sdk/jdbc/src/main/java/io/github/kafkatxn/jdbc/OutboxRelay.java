@@ -28,6 +28,7 @@ import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.ApplicationRecoverableException;
 import org.apache.kafka.common.errors.InvalidTimestampException;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -302,7 +303,7 @@ final class OutboxRelay {
 
     private String describe(SortedMap<Long, ProducerRecord<byte[], byte[]>> records) {
         String rows = records.size() > 1 ? records.size() + " rows" : "the row with id " + records.firstKey();
-        return rows + " of " + tables.table() + " to "
+        return rows + " of " + tables.table() + " to the topics "
                 + records.values().stream()
                         .map(ProducerRecord::topic)
                         .distinct()
@@ -318,7 +319,9 @@ final class OutboxRelay {
         if (!missing && !error.recordLevel()) {
             return "";
         }
-        String change = "If the record is correct, make the topic accept it.";
+        String change = error.cause() instanceof RecordTooLargeException
+                ? "Increase max.message.bytes of the topic."
+                : "If the rules of the topic are too strict, change them.";
         if (missing) {
             change = "Check that the brokers respond within max.block.ms; if they are slower, increase it."
                     + " If the topic or the partition does not exist, create it.";
@@ -334,7 +337,7 @@ final class OutboxRelay {
         }
         if (error.cause() instanceof InvalidRecordException && record.key() == null) {
             change =
-                    "This record has no key, but a compacted topic needs one. Do not remove the compaction if the topic"
+                    "This record has no key, so it is wrong for a compacted topic. Do not remove the compaction if the topic"
                             + " needs its old records: Kafka would delete all records that are older than retention.ms.";
         }
         return " All later rows wait. " + change

@@ -23,9 +23,9 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.core.env.Environment;
 
 /**
- * The bean that contains all processors of the application. They start in the last phase of the application context,
- * and stop in its first phase (the stop begins at the {@code ContextClosedEvent}), while the beans that their
- * transforms use still work. Thread-safe.
+ * The bean that contains all processors that its application context runs. They start in the last phase of the
+ * application context, and stop in its first phase (the stop begins at the {@code ContextClosedEvent}), while the beans
+ * that their transforms use still work. Thread-safe.
  */
 public final class Processors implements SmartLifecycle {
     private final Map<String, ManagedProcessor> all = new TreeMap<>();
@@ -41,7 +41,7 @@ public final class Processors implements SmartLifecycle {
                 throw new IllegalArgumentException(
                         "kafka-txn.processors." + key
                                 + " does not match a ProcessorDefinition bean. The beans are " + definitions.keySet()
-                                + ". Correct the name. If the bean exists only in a profile, move its properties to that profile");
+                                + ". Correct the name. If the bean exists only in a profile, move its properties to that profile. If it exists only in a child context, give them only to that context");
             }
         }
         // The map has a separate entry for each spelling of a name, so this binds the properties of each bean again.
