@@ -553,10 +553,10 @@ final class ShareInput implements Input {
             });
         } catch (ExecutionException e) {
             LOG.warn(
-                    "{}: could not release {} records; the group delivers them again when their locks end",
+                    "{}: could not release the records of a transaction ({} in total). The group has delivered them again, or does so when their locks end. Reason: {}",
                     lane,
                     batch.records.size(),
-                    e.getCause());
+                    String.valueOf(e.getCause()));
             reportLastDeliveries(batch.records);
             commits.remove(batch.last.keySet());
         }

@@ -9,10 +9,12 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.observation.ObservationRegistry;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,7 @@ final class Instrumentation implements AutoCloseable {
     private final @Nullable MeterRegistry registry;
     private final TransactionObservations observations;
     private final Map<String, TransactionMetrics> metrics = new ConcurrentHashMap<>();
+    private final List<Gauge> states = new CopyOnWriteArrayList<>();
 
     Instrumentation(@Nullable MeterRegistry registry, ObservationRegistry observations) {
         this.registry = registry;
@@ -48,10 +51,10 @@ final class Instrumentation implements AutoCloseable {
             return;
         }
         for (State state : State.values()) {
-            Gauge.builder("kafka.txn.processor.state", processor, each -> each.state() == state ? 1 : 0)
+            states.add(Gauge.builder("kafka.txn.processor.state", processor, each -> each.state() == state ? 1 : 0)
                     .description("1 for the current state of the processor, 0 for the other states")
                     .tags(TAG, name, "state", state.name().toLowerCase(Locale.ROOT))
-                    .register(registry);
+                    .register(registry));
         }
     }
 
@@ -66,5 +69,9 @@ final class Instrumentation implements AutoCloseable {
     @Override
     public void close() {
         metrics.values().forEach(TransactionMetrics::close);
+        if (registry != null) {
+            // The registry may belong to a parent context.
+            states.forEach(registry::remove);
+        }
     }
 }

@@ -41,7 +41,7 @@ public final class Processors implements SmartLifecycle {
                 throw new IllegalArgumentException(
                         "kafka-txn.processors." + key
                                 + " does not match a ProcessorDefinition bean. The beans are " + definitions.keySet()
-                                + ". Correct the name. If the bean exists only in a profile, move its properties to that profile. If it exists only in a child context, give them only to that context");
+                                + ". Correct the name. If the bean exists only in a profile, move its properties to that profile. If it exists only in a child context, move the bean to the parent, or give its properties only to the child");
             }
         }
         // The map has a separate entry for each spelling of a name, so this binds the properties of each bean again.

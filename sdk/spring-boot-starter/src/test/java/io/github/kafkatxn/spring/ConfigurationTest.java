@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.processor.ProcessorBuilder;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -263,5 +265,17 @@ class ConfigurationTest {
                             assertThat(parent.getBean(Processors.class).all()).containsOnlyKeys("payments");
                             assertThat(child.getBean(Processors.class).all()).isEmpty();
                         }));
+    }
+
+    @Test
+    void aClosedContextRemovesItsGaugesFromARegistryThatLivesLonger() {
+        MeterRegistry registry = new SimpleMeterRegistry();
+        application(PAY)
+                .withBean(MeterRegistry.class, () -> registry, bean -> bean.setDestroyMethodName(""))
+                .withPropertyValues(PREFIX + "auto-startup=false")
+                .run(context -> assertThat(
+                                registry.find("kafka.txn.processor.state").gauges())
+                        .isNotEmpty());
+        assertThat(registry.find("kafka.txn.processor.state").gauges()).isEmpty();
     }
 }
