@@ -231,8 +231,8 @@ final class AdminQueries implements AutoCloseable {
     }
 
     /**
-     * Waits at most 10 seconds for a response. During a stop, after a quarter of the shutdown timeout, waits at most 1
-     * second, because a commit may still need the response. After half of that timeout, does not wait.
+     * Waits at most 10 seconds for a response. During a stop, after a quarter of the shutdown timeout, still waits up
+     * to 1 second, because a commit may still need the response. After half of that timeout, does not wait.
      *
      * @throws KafkaException the error of the broker, or a {@link TimeoutException} if no response arrives in time
      */

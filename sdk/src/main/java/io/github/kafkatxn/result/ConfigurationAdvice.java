@@ -84,7 +84,7 @@ final class ConfigurationAdvice {
         } else if (cause instanceof UnsupportedCompressionTypeException) {
             return "compression.type";
         } else if (cause instanceof InvalidTopicException) {
-            return "the name of the topic (letters, digits, '.', '_' and '-'; no internal topic)";
+            return "the name of the topic (ASCII letters, digits, '.', '_' and '-'; no internal topic)";
         } else if (cause instanceof InvalidGroupIdException) {
             return "group.id";
         } else if (cause instanceof InconsistentGroupProtocolException) {

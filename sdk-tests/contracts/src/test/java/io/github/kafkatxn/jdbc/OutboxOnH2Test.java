@@ -388,7 +388,7 @@ class OutboxOnH2Test {
 
             Shop.await(() -> outbox.failure().toString().contains("Partition 99"));
             assertThat(outbox.failure().toString())
-                    .contains("respond within max.block.ms", "the partition does not exist, create it");
+                    .contains("respond within max.block.ms", "the partition does not exist, add partitions");
         }
     }
 

@@ -49,8 +49,9 @@ public final class Database {
      */
     public Database withTablePrefix(String prefix) {
         if (!prefix.matches("([A-Za-z_]\\w*\\.)?[A-Za-z_]\\w{0,49}")) {
-            throw new IllegalArgumentException("the table prefix '" + prefix + "' must have 1 to 50 letters, digits and"
-                    + " underscores, and must not begin with a digit. It may follow a schema, such as billing.kafka_");
+            throw new IllegalArgumentException(
+                    "the table prefix '" + prefix + "' must have 1 to 50 ASCII letters, digits and"
+                            + " underscores, and must not begin with a digit. It may follow a schema, such as billing.kafka_");
         }
         return new Database(dataSource, prefix);
     }

@@ -324,7 +324,7 @@ final class OutboxRelay {
                 : "If the rules of the topic are too strict, change them.";
         if (missing) {
             change = "Check that the brokers respond within max.block.ms; if they are slower, increase it."
-                    + " If the topic or the partition does not exist, create it.";
+                    + " If the topic does not exist, create it. If the partition does not exist, add partitions.";
         } else if (message.contains(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
                 || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
             change = "Increase that property of the outbox in all instances.";
@@ -337,8 +337,9 @@ final class OutboxRelay {
         }
         if (error.cause() instanceof InvalidRecordException && record.key() == null) {
             change =
-                    "This record has no key, so it is wrong for a compacted topic. Do not remove the compaction if the topic"
-                            + " needs its old records: Kafka would delete all records that are older than retention.ms.";
+                    "This record has no key. If the topic is compacted, the record is wrong. Do not remove the compaction"
+                            + " if the topic needs its old records, because cleanup.policy=delete deletes them after retention.ms."
+                            + " If the topic is not compacted, check its other rules.";
         }
         return " All later rows wait. " + change
                 + " Delete the row only if its record is wrong, and save a copy first: the column 'content' contains"

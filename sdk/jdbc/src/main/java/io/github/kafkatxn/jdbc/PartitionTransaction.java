@@ -174,7 +174,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
                 throw new TransformConfigException(
                         "Could not store the outputs for the input topic " + rows.topic() + ". If the transform changes"
                                 + " search_path or the schema, name the schema in the SQL statements instead. If the transform changes the role, it must reset"
-                                + " the role before it returns. Otherwise check the tables. "
+                                + " the role before it returns. If it changes none of them, check the tables. "
                                 + database.missingTableAdvice(e));
             }
             if (SqlErrors.isAfterIgnoredError(e)) {

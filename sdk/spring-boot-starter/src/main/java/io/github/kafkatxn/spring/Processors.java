@@ -47,7 +47,12 @@ public final class Processors implements SmartLifecycle {
         // The map has a separate entry for each spelling of a name, so this binds the properties of each bean again.
         Map<List<String>, String> instances = new HashMap<>();
         definitions.forEach((name, definition) -> {
-            if (!context.containsLocalBean(name) && isRunBy(context.getParent(), name)) {
+            if (isRunBy(context.getParent(), name)) {
+                if (context.containsLocalBean(name)) {
+                    throw new IllegalArgumentException(
+                            "a context and its parent both have the ProcessorDefinition bean " + name
+                                    + ". Rename one of the beans, or remove it");
+                }
                 return;
             }
             ProcessorProperties own = binder(context.getEnvironment(), name)

@@ -278,4 +278,13 @@ class ConfigurationTest {
                         .isNotEmpty());
         assertThat(registry.find("kafka.txn.processor.state").gauges()).isEmpty();
     }
+
+    @Test
+    void aChildContextCannotRepeatTheNameOfAProcessor() {
+        application(PAY)
+                .withPropertyValues(PREFIX + "auto-startup=false")
+                .run(parent -> application(PAY)
+                        .withParent(parent)
+                        .run(child -> assertThat(child).getFailure().hasMessageContaining("Rename one of the")));
+    }
 }

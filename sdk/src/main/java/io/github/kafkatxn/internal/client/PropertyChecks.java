@@ -52,8 +52,9 @@ public final class PropertyChecks {
      */
     public static void checkTopicName(String setting, String name) {
         if (!TOPIC_NAME.matcher(Objects.requireNonNull(name, setting)).matches()) {
-            throw new IllegalArgumentException(setting + "='" + name
-                    + "' must consist of 1 to 249 letters, digits, '.', '_' and '-', and must not be '.' or '..'");
+            throw new IllegalArgumentException(
+                    setting + "='" + name
+                            + "' must consist of 1 to 249 ASCII letters, digits, '.', '_' and '-', and must not be '.' or '..'");
         }
     }
 

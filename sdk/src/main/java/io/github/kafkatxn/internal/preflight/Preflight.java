@@ -147,7 +147,7 @@ public final class Preflight {
         } catch (InvalidTopicException e) {
             report(
                     Severity.ERROR,
-                    "The topic name '" + topic + "' is invalid. Use 1 to 249 letters, digits, '.', '_' and '-'");
+                    "The topic name '" + topic + "' is invalid. Use 1 to 249 ASCII letters, digits, '.', '_' and '-'");
         } catch (UnknownTopicOrPartitionException e) {
             report(Severity.ERROR, "The topic " + topic + " does not exist. Create it, or correct the name");
         }
