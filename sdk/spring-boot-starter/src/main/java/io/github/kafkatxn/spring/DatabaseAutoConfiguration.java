@@ -90,6 +90,7 @@ public final class DatabaseAutoConfiguration {
     /** Not lazy, because the relay must also send the records that an earlier process has left. */
     @Bean(OUTBOX)
     @DependsOn(REGISTRATION)
+    @DependsOnDatabaseInitialization
     @Lazy(false)
     @ConditionalOnProperty(OUTBOX_NAME)
     Outbox kafkaTxnOutbox(

@@ -32,6 +32,7 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
+import org.springframework.kafka.security.jaas.KafkaJaasLoginModuleInitializer;
 
 /** Creates the beans {@link Processors} and {@link TransactionPool}; with Actuator also health and an endpoint. */
 @AutoConfiguration(after = KafkaAutoConfiguration.class)
@@ -46,12 +47,17 @@ public final class KafkaTxnAutoConfiguration {
 
     @Bean
     ClientProperties kafkaTxnClientProperties(
-            ObjectProvider<KafkaProperties> kafka, ObjectProvider<KafkaConnectionDetails> connection) {
+            ObjectProvider<KafkaProperties> kafka,
+            ObjectProvider<KafkaConnectionDetails> connection,
+            ObjectProvider<KafkaJaasLoginModuleInitializer> login) {
         if (kafka.getIfAvailable() == null || connection.getIfAvailable() == null) {
             throw new IllegalStateException(
                     "The kafka-txn starter needs Spring Boot's KafkaAutoConfiguration, which reads"
                             + " spring.kafka.*. Do not exclude that auto-configuration");
         }
+        // Spring installs the login of spring.kafka.jaas after all beans exist, but the pool and the outbox start
+        // earlier.
+        login.forEach(KafkaJaasLoginModuleInitializer::afterSingletonsInstantiated);
         return new ClientProperties(kafka.getObject(), connection.getObject());
     }
 

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration;
@@ -32,6 +34,7 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.kafka.security.jaas.KafkaJaasLoginModuleInitializer;
 import org.springframework.util.unit.DataSize;
 
 /** The sources of the settings, and the errors for wrong ones. */
@@ -286,5 +289,31 @@ class ConfigurationTest {
                 .run(parent -> application(PAY)
                         .withParent(parent)
                         .run(child -> assertThat(child).getFailure().hasMessageContaining("Rename one of the")));
+    }
+
+    @Test
+    void theJaasLoginOfSpringKafkaExistsBeforeAClientCanStart() throws IOException {
+        List<String> events = new ArrayList<>();
+        KafkaJaasLoginModuleInitializer login = new KafkaJaasLoginModuleInitializer() {
+            @Override
+            public void afterSingletonsInstantiated() {
+                // The real method would change the login of the whole JVM.
+                events.add("login");
+            }
+        };
+        BeanPostProcessor observer = new BeanPostProcessor() {
+            @Override
+            public Object postProcessAfterInitialization(Object bean, String name) {
+                if (bean instanceof ClientProperties) {
+                    events.add("clients");
+                }
+                return bean;
+            }
+        };
+        application(PAY)
+                .withBean(KafkaJaasLoginModuleInitializer.class, () -> login)
+                .withBean(BeanPostProcessor.class, () -> observer)
+                .withPropertyValues(PREFIX + "auto-startup=false")
+                .run(context -> assertThat(events).startsWith("login", "clients"));
     }
 }

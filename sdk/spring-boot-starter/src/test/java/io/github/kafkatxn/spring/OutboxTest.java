@@ -36,6 +36,7 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceInitializationAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
@@ -82,6 +83,32 @@ class OutboxTest {
                     assertThatThrownBy(() -> send(context, shop.orders, "order"))
                             .hasMessageContaining("Declare a @Primary Database bean");
                 });
+    }
+
+    @Test
+    void theOutboxWaitsForTheSqlScriptsIfTheApplicationHasItsOwnDatabaseBean() {
+        application
+                .withConfiguration(AutoConfigurations.of(DataSourceInitializationAutoConfiguration.class))
+                .withUserConfiguration(SendsAtStart.class)
+                .withPropertyValues(
+                        "spring.datasource.hikari.auto-commit=true",
+                        "spring.sql.init.schema-locations=classpath:io/github/kafkatxn/jdbc/h2.sql")
+                .withBean("orders", Topic.class, () -> shop.orders)
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
+    static class SendsAtStart {
+        @Bean
+        Database database(DataSource dataSource) {
+            return Database.of(dataSource);
+        }
+
+        @Bean
+        InitializingBean firstOrder(
+                OutboxTemplate outbox, PlatformTransactionManager manager, Topic<String, String> orders) {
+            return () -> new TransactionTemplate(manager)
+                    .executeWithoutResult(status -> outbox.send(orders, "key", "order"));
+        }
     }
 
     /** In a Spring Boot jar, the threads of the common pool have such a class loader. */
