@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 public final class PropertyChecks {
     private static final Logger LOG = LoggerFactory.getLogger(PropertyChecks.class);
     private static final int MAX_PORT = 65_535;
-    private static final int MAX_CLIENT_ID_BYTES = 30_000;
+    private static final int MAX_CLIENT_ID_BYTES = 32_000;
     private static final Pattern TOPIC_NAME = Pattern.compile("(?!\\.{1,2}$)[\\w.-]{1,249}");
 
     /** Prevents repeated warnings, because processors and pools create many clients with the same properties. */
@@ -30,7 +30,7 @@ public final class PropertyChecks {
     private PropertyChecks() {}
 
     /**
-     * Checks that {@code client.id} fits into a request, with room for the suffixes of this library.
+     * Checks that {@code client.id} fits into a request.
      *
      * @param properties the properties of a client, with resolved variables
      * @throws IllegalArgumentException if the id is too long
@@ -38,8 +38,8 @@ public final class PropertyChecks {
     public static void checkClientId(Map<String, Object> properties) {
         int bytes = Utils.utf8Length(String.valueOf(properties.get(CommonClientConfigs.CLIENT_ID_CONFIG)));
         if (bytes > MAX_CLIENT_ID_BYTES) {
-            throw new IllegalArgumentException(
-                    "client.id has " + bytes + " bytes, and must have at most " + MAX_CLIENT_ID_BYTES);
+            // The advice leaves room for suffixes, because this method also checks the id of each lane and producer.
+            throw new IllegalArgumentException("client.id is too long (" + bytes + " bytes). Use at most 30000 bytes");
         }
     }
 
