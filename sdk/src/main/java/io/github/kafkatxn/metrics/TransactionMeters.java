@@ -84,7 +84,7 @@ final class TransactionMeters {
                 "transactions",
                 "Outcomes of commits that were in doubt");
         lanes = counters(Guarantee.class, "guarantee", "kafka.txn.lanes.started", "lanes", "Started lanes");
-        processed = meters.counter("kafka.txn.processed", "records", "Committed input records without dead letters");
+        processed = meters.counter("kafka.txn.processed", "records", "Committed input records, excluding dead letters");
         deadLetters = meters.counter("kafka.txn.dead.letters", "records", "Committed dead letters");
         meters.gauge(
                 "kafka.txn.waiting.records",

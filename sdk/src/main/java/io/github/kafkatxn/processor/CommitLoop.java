@@ -157,8 +157,12 @@ final class CommitLoop {
                     searching = true;
                     parts = RecordParts.afterTimeout(settings.properties());
                 }
+                if (separately) {
+                    batch.hasDeliveredOutput = false;
+                }
                 sendOutputs(record, batch, transaction, parts);
                 if (separately && !transaction.flush().isSuccess()) {
+                    batch.failedRecord = record;
                     break;
                 }
             }
@@ -168,7 +172,6 @@ final class CommitLoop {
             batch.isOld = isOld();
             records = commits.take(batch);
         }
-        batch.isSmall = separately;
         long flushStart = System.nanoTime();
         TxnError error = transaction.flush().error().orElse(null);
         batch.flushedSlowly =
@@ -288,7 +291,7 @@ final class CommitLoop {
         lane.input().notCommitted(batch, reason);
         boolean refused = handleRejectedOutputs(batch, reason);
         if (!refused && !hasMoreTime) {
-            divideSlowBatches(batch, reason);
+            handleSlowOutputs(batch, reason);
         }
         Duration pause = error == null || refused ? Duration.ZERO : lane.backoff.beforeResend(batch, reason);
         if (!usable && lane.isStopping()) {
@@ -391,17 +394,26 @@ final class CommitLoop {
     }
 
     /**
-     * Even a small transaction contains a whole batch of {@code onBatch}. If the brokers accept only some of its
-     * outputs in time, the transform is called again for each record of the batch.
+     * Handles a record whose own outputs arrive only in part, so that no smaller transaction can help. If they are the
+     * outputs of a batch, the transform is called again for each of its records.
      */
-    private void divideSlowBatches(TransactionContents batch, TxnError reason) {
-        if (batch.isSmall && batch.hasDeliveredOutput && reason.operation() == Operation.SEND && isSlow(reason)) {
-            for (BufferedRecord record : batch.records) {
-                if (record.batch != null) {
-                    batch.divided = true;
-                    failures.refused(record, reason.cause());
-                }
-            }
+    private void handleSlowOutputs(TransactionContents batch, TxnError reason) {
+        BufferedRecord record = batch.failedRecord;
+        if (record == null || !batch.hasDeliveredOutput || !isSlow(reason)) {
+            return;
+        }
+        if (record.batch != null) {
+            batch.divided = true;
+            failures.refused(record, reason.cause());
+        } else {
+            LOG.warn(
+                    "{}: the brokers have accepted only some of the outputs of {} in time, and other records of this lane"
+                            + " can wait for it. Check that all output partitions are available. If the {} outputs need more"
+                            + " time, set delivery.timeout.ms of the producers above that time, and transaction.timeout.ms"
+                            + " to twice that value",
+                    lane,
+                    record,
+                    record.outputs.size());
         }
     }
 

@@ -169,7 +169,9 @@ final class FailureBackoff {
             LOG.warn(
                     "{}: a transaction with {}{} {}. Reason: {}",
                     lane,
-                    batch.records.isEmpty() ? "only offsets" : batch.records.size() + " input records",
+                    batch.records.isEmpty()
+                            ? "only offsets"
+                            : batch.records.size() + " input record" + (batch.records.size() == 1 ? "" : "s"),
                     batch.topics.isEmpty() ? "" : " and outputs for " + batch.topics,
                     (unknown ? "may be committed; " : "was not committed; ") + next,
                     error.description());

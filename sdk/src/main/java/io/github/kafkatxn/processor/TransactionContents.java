@@ -9,6 +9,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.jspecify.annotations.Nullable;
 
 /** The input records of one transaction, their outputs and the offsets to commit. */
 final class TransactionContents {
@@ -20,7 +21,10 @@ final class TransactionContents {
     /** The outputs that the producer could not deliver. Its I/O thread adds them. */
     final Queue<FailedOutput> failedOutputs = new ConcurrentLinkedQueue<>();
 
-    /** Whether a broker has acknowledged an output. The I/O thread of the producer sets this. */
+    /**
+     * Whether a broker has acknowledged an output of {@link #failedRecord}, if there is one. The I/O thread of the
+     * producer sets this.
+     */
     volatile boolean hasDeliveredOutput;
 
     /** The last record of each partition. */
@@ -37,10 +41,11 @@ final class TransactionContents {
      */
     boolean flushedSlowly;
 
-    /** The lane has kept the transaction small, because an earlier one has failed. */
-    boolean isSmall;
+    /** The record whose outputs have failed, if the producer has sent the records one by one. */
+    @Nullable
+    BufferedRecord failedRecord;
 
-    /** The transaction has failed, and the lane has discarded the outputs of its batches. */
+    /** The transaction has failed, and the lane has discarded the outputs of one of its batches. */
     boolean divided;
 
     /** The transaction accepts no more records. */

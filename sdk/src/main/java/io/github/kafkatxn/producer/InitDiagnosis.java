@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class InitDiagnosis {
     private static final Duration LIMIT = Duration.ofSeconds(3);
+    private static final Duration SHORT_CALL = Duration.ofSeconds(1);
     private static final String MAX_TIMEOUT = "transaction.max.timeout.ms";
     private static final String REPLICATION = "transaction.state.log.replication.factor";
     private static final String IN_SYNC = "transaction.state.log.min.isr";
@@ -59,7 +60,14 @@ final class InitDiagnosis {
         // With the interrupt flag set, every wait would end immediately.
         boolean interrupted = Thread.interrupted();
         try {
-            return ask(settings, call, timedOut);
+            InitDiagnosis found = ask(settings, call, timedOut);
+            return timedOut && settings.callTimeout().compareTo(SHORT_CALL) < 0
+                    ? new InitDiagnosis(
+                            "callTimeout is only " + settings.callTimeout().toMillis()
+                                    + " ms, which can be too short. Increase it; in a processor, increase"
+                                    + " transaction.timeout.ms instead. " + found.text,
+                            found.waitsForMarkers)
+                    : found;
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();

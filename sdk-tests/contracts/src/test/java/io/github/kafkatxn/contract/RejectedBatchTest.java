@@ -9,6 +9,7 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.TransactionListener;
 import io.github.kafkatxn.producer.TransactionStats;
@@ -89,7 +90,6 @@ class RejectedBatchTest {
         assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("a", "b");
     }
 
-    /** Each output needs its own request, so the brokers cannot receive the whole batch in time. */
     @Test
     void aBatchThatIsTooLargeForSlowBrokersContinuesOneByOne(ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1");
@@ -99,11 +99,7 @@ class RejectedBatchTest {
         String large = "x".repeat(1_000);
 
         try (CapturedLog log = new CapturedLog();
-                var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
-                        .producerProperty("batch.size", 1_000)
-                        .producerProperty("transaction.timeout.ms", 60_000)
-                        .producerProperty("delivery.timeout.ms", 6_000)
-                        .producerProperty("request.timeout.ms", 5_000)
+                var processor = withShortDelivery(kafka)
                         .onBatch(IN, (records, outputs) -> {
                             if (records.size() == 1) {
                                 kafka.faults().clear();
@@ -117,6 +113,51 @@ class RejectedBatchTest {
         }
 
         assertThat(kafka.records("out")).extracting(TopicRecord::key).isEqualTo(keys);
+    }
+
+    @Test
+    void onlyTheRecordWhoseOutputsAreSlowIsReported(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "other:1", "out:1", "slow:1");
+        kafka.produce("in", null, "a");
+        kafka.produce("in", null, "b");
+        kafka.produce("other", null, "c");
+        kafka.faults().on(ApiKey.PRODUCE).topic("slow").everyTime().delay(Duration.ofSeconds(1));
+        Topic<String, String> slow = Topic.of("slow", Serdes::String, Serdes::String);
+        CompletableFuture<Boolean> otherCalled = new CompletableFuture<>();
+        AtomicInteger batchCalls = new AtomicInteger();
+
+        try (CapturedLog log = new CapturedLog();
+                var processor = withShortDelivery(kafka)
+                        .parallelism(2)
+                        .onBatch(IN, (records, outputs) -> {
+                            batchCalls.incrementAndGet();
+                            otherCalled.get();
+                            outputs.send(OUT, null, "paid");
+                        })
+                        .on(Topic.of("other", Serdes::String, Serdes::String), (record, outputs) -> {
+                            IntStream.range(0, 30).forEach(i -> outputs.send(slow, null, "x".repeat(1_000)));
+                            otherCalled.complete(true);
+                        })
+                        .build()) {
+            processor.start();
+            eventually("two warnings")
+                    .until(() ->
+                            log.lines("outputs of other-0 offset 0 in time").size() > 1);
+            kafka.faults().clear();
+            kafka.awaitLagZero("g");
+        }
+
+        assertThat(kafka.records("slow")).hasSize(30);
+        assertThat(batchCalls).hasValue(1);
+    }
+
+    /** Each output of 1,000 bytes needs its own request, and the timeouts cannot grow. */
+    private static ProcessorBuilder<ExactlyOnceProcessor> withShortDelivery(ReferenceCluster kafka) {
+        return ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
+                .producerProperty("batch.size", 1_000)
+                .producerProperty("transaction.timeout.ms", 60_000)
+                .producerProperty("delivery.timeout.ms", 4_000)
+                .producerProperty("request.timeout.ms", 3_500);
     }
 
     @Test

@@ -388,7 +388,9 @@ class OutboxOnH2Test {
 
             Shop.await(() -> outbox.failure().toString().contains("Partition 99"));
             assertThat(outbox.failure().toString())
-                    .contains("respond within max.block.ms", "the partition does not exist, add partitions");
+                    .contains(
+                            "respond within max.block.ms",
+                            "partition does not exist, create the topic or add partitions");
         }
     }
 

@@ -324,7 +324,7 @@ final class OutboxRelay {
                 : "If the rules of the topic are too strict, change them.";
         if (missing) {
             change = "Check that the brokers respond within max.block.ms; if they are slower, increase it."
-                    + " If the topic does not exist, create it. If the partition does not exist, add partitions.";
+                    + " If the record is correct, but its topic or partition does not exist, create the topic or add partitions.";
         } else if (message.contains(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
                 || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
             change = "Increase that property of the outbox in all instances.";

@@ -1,0 +1,26 @@
+package io.github.kafkatxn.producer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.internal.wire.Deadline;
+import java.time.Duration;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class InitDiagnosisTest {
+    @ParameterizedTest
+    @CsvSource({"150, true", "5000, false"})
+    void onlyAVeryShortCallTimeoutIsNamedAsACause(int millis, boolean named) {
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers("127.0.0.1:1")
+                .transactionalId("id")
+                .callTimeout(Duration.ofMillis(millis))
+                .build();
+
+        String text = InitDiagnosis.of(settings, Deadline.in(Duration.ofMillis(50)), true).text;
+
+        assertThat(text.contains("callTimeout is only " + millis + " ms"))
+                .as(text)
+                .isEqualTo(named);
+    }
+}
