@@ -407,10 +407,10 @@ final class CommitLoop {
             failures.refused(record, reason.cause());
         } else {
             LOG.warn(
-                    "{}: the brokers have accepted only some of the outputs of {} in time, and other records of this lane"
-                            + " can wait for it. Check that all output partitions are available. If the {} outputs need more"
-                            + " time, set delivery.timeout.ms of the producers above that time, and transaction.timeout.ms"
-                            + " to twice that value",
+                    "{}: the brokers have accepted only some of the outputs of {} in time. This can block the other records"
+                            + " of this lane. Check that all output partitions are available. If the {} outputs need more"
+                            + " time, set delivery.timeout.ms of the producers above that time, and set transaction.timeout.ms"
+                            + " to twice delivery.timeout.ms",
                     lane,
                     record,
                     record.outputs.size());

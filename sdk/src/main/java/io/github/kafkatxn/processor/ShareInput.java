@@ -553,7 +553,7 @@ final class ShareInput implements Input {
             });
         } catch (ExecutionException e) {
             LOG.warn(
-                    "{}: could not release the records of a transaction ({} in total). The group delivers them again at the latest when their locks end. Reason: {}",
+                    "{}: could not release {} records. The group delivers them again at the latest when their locks end. Reason: {}",
                     lane,
                     batch.records.size(),
                     String.valueOf(e.getCause()));

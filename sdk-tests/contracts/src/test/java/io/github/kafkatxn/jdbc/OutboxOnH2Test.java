@@ -373,7 +373,7 @@ class OutboxOnH2Test {
         shop.send(outbox, compacted, List.of("a"), List.of());
 
         Shop.await(() -> outbox.failure().toString().contains("InvalidRecordException"));
-        assertThat(outbox.failure().toString()).contains("Do not remove the compaction", "corrected record");
+        assertThat(outbox.failure().toString()).contains("cleanup.policy=delete is dangerous", "corrected record");
     }
 
     @Test

@@ -323,8 +323,9 @@ final class OutboxRelay {
                 ? "Increase max.message.bytes of the topic."
                 : "If the rules of the topic are too strict, change them.";
         if (missing) {
-            change = "Check that the brokers respond within max.block.ms; if they are slower, increase it."
-                    + " If the record is correct, but its topic or partition does not exist, create the topic or add partitions.";
+            change =
+                    "Check that the brokers are running and respond within max.block.ms; if they are slower, increase it."
+                            + " If the record is correct, but its topic or partition does not exist, create the topic or add partitions.";
         } else if (message.contains(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
                 || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
             change = "Increase that property of the outbox in all instances.";
@@ -336,10 +337,9 @@ final class OutboxRelay {
             return " The rejected record is the position of the relay, so do not delete rows. " + change;
         }
         if (error.cause() instanceof InvalidRecordException && record.key() == null) {
-            change =
-                    "This record has no key. If the topic is compacted, the record is wrong. Do not remove the compaction"
-                            + " if the topic needs its old records, because cleanup.policy=delete deletes them after retention.ms."
-                            + " If the topic is not compacted, check its other rules.";
+            change = "This record has no key. If the topic is compacted, the record is wrong. Changing the topic to"
+                    + " cleanup.policy=delete is dangerous, because Kafka then deletes its records after retention.ms."
+                    + " If the topic is not compacted, check its other rules.";
         }
         return " All later rows wait. " + change
                 + " Delete the row only if its record is wrong, and save a copy first: the column 'content' contains"
