@@ -133,7 +133,7 @@ class PoolResultsTest extends ProducerContract {
 
             held.remove();
             assertThat(message)
-                    .contains(out, "bootstrap.servers=", "request.timeout.ms=3750")
+                    .contains(out, "bootstrap.servers=", "request.timeout.ms (now 3750)")
                     .containsOnlyOnce("max.message.bytes");
         }
     }

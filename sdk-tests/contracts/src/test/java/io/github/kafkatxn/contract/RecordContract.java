@@ -194,7 +194,7 @@ abstract class RecordContract extends ProducerContract {
         TxnError error = error(transaction.commit());
 
         assertThat(error.action()).isEqualTo(Action.ABORT_AND_REPLAY);
-        assertThat(error.message()).contains("request.timeout.ms=", "max.message.bytes");
+        assertThat(error.message()).contains("request.timeout.ms (now ", "max.message.bytes");
         TransactionalProducer<String, String> next = recover(producer, transaction, error);
         assertThat(failure(sent)).isPresent();
         assertThat(probe().committedValues(out)).isEmpty();
