@@ -407,8 +407,8 @@ final class CommitLoop {
             failures.refused(record, reason.cause());
         } else {
             LOG.warn(
-                    "{}: the brokers have accepted only some of the outputs of {} in time. This can block the other records"
-                            + " of this lane. Check that all output partitions are available. If the {} outputs need more"
+                    "{}: the brokers have not accepted all outputs of {} in time (outputs: {}). This can block the other records"
+                            + " of this lane. Check that all output partitions are available. If the outputs need more"
                             + " time, set delivery.timeout.ms of the producers above that time, and set transaction.timeout.ms"
                             + " to twice delivery.timeout.ms",
                     lane,

@@ -443,7 +443,8 @@ public final class Transaction<K, V> {
                 return notDelivered(
                         late,
                         deadline,
-                        " (if you use a TransactionalProducer, increase its callTimeout to wait longer)");
+                        " (this limit is the callTimeout of a TransactionalProducer. In a processor, it is half of"
+                                + " transaction.timeout.ms, and in an outbox 30 s; in both, a longer max.block.ms replaces it)");
             }
             flushed = true;
         }

@@ -129,8 +129,8 @@ public final class Outbox implements AutoCloseable {
 
     /**
      * {@return why the relay of this instance cannot send records now; empty if it works, or if another relay sends
-     * them} The relay notices unavailable brokers only while rows wait, or when it becomes the active relay. It needs
-     * up to about 40 s to notice them.
+     * them} The relay notices unavailable brokers only while rows wait, or when it becomes the active relay. With the
+     * default timeouts, it needs up to about 40 s to notice them.
      */
     public Optional<Throwable> failure() {
         return relay.failure();
