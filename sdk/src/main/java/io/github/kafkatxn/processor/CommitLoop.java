@@ -363,7 +363,7 @@ final class CommitLoop {
             return true;
         }
         if (refused.size() > 1 || isSlow(reason)) {
-            commits.useSmallTransactions();
+            commits.useSmallTransactions(isSlow(reason));
         } else {
             refused.forEach(failures::refused);
         }

@@ -72,6 +72,18 @@ class CommitQueueTest {
         assertThat(commits.fullPartitions(Duration.ZERO)).contains(empty, last);
     }
 
+    @Test
+    void afterATimeoutATransactionCanEndAfterEachRecord() throws InterruptedException {
+        for (PartitionQueue queue : commits.partitions()) {
+            BufferedRecord record = record(queue, new byte[1]);
+            commits.append(queue, List.of(record), new OffsetAndMetadata(1));
+            commits.transformed(record);
+        }
+        commits.useSmallTransactions(true);
+
+        assertThat(commits.take(new TransactionContents())).hasSize(1);
+    }
+
     /** The limit for the number of records does not apply to slow partitions. */
     @Test
     void smallOutputsFillTheMemoryToo() {
@@ -83,7 +95,7 @@ class CommitQueueTest {
     @Test
     void transactionsGrowOnlyAfterAFastFlush() {
         TransactionContents batch = new TransactionContents();
-        commits.useSmallTransactions();
+        commits.useSmallTransactions(false);
 
         batch.flushedSlowly = true;
         Collections.nCopies(10, batch).forEach(commits::committed);
@@ -101,7 +113,7 @@ class CommitQueueTest {
                 Stream.generate(() -> record(queue, new byte[1])).limit(1_000).toList();
         commits.append(queue, backlog, new OffsetAndMetadata(1_000));
         backlog.forEach(commits::transformed);
-        commits.useSmallTransactions();
+        commits.useSmallTransactions(false);
         TransactionContents small = new TransactionContents();
         small.records.addAll(backlog.subList(0, 10));
 
