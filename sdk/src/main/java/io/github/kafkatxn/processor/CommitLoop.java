@@ -2,11 +2,9 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.RecordParts;
 import io.github.kafkatxn.internal.error.ErrorBuilder;
-import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
 import io.github.kafkatxn.processor.ProcessorListener.Settlement;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.TransactionContents.FailedOutput;
-import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.producer.TransactionalProducer;
@@ -15,13 +13,9 @@ import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
-import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -30,7 +24,6 @@ import org.apache.kafka.common.errors.InvalidProducerEpochException;
 import org.apache.kafka.common.errors.InvalidTxnTimeoutException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
-import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
@@ -46,31 +39,24 @@ final class CommitLoop {
 
     /** For closing a producer that has nothing to finish. */
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
-    /** After this many fast commits in a row, a producer returns to the configured transaction timeout. */
-    private static final int FAST_COMMITS = 50;
 
     private final Lane lane;
     private final int number;
     private final CommitQueue commits;
-    private final FailedRecordTracker failures;
-    private final ProducerSettings configured;
-    private ProducerSettings settings;
-    private Duration longestTransaction = Duration.ofMinutes(1);
+    private final FailedOutputs failedOutputs;
+    private final ProducerTimeouts timeouts;
     private volatile TransactionalProducer<byte[], byte[]> producer;
     private volatile boolean connecting;
     private final FencingCounter fencings;
-    private long begun;
     private int batchSize;
     private int partitionChanges;
-    private long fastCommits;
 
     CommitLoop(Lane lane, int number) {
         this.lane = lane;
         this.number = number;
         this.commits = lane.commits;
-        this.failures = lane.failures;
-        this.configured = lane.settings.producer(lane.number, number);
-        this.settings = configured;
+        this.failedOutputs = new FailedOutputs(lane);
+        this.timeouts = new ProducerTimeouts(lane.settings.producer(lane.number, number));
         this.fencings = new FencingCounter(lane.number);
         this.batchSize = lane.settings.batchSize(0);
         this.producer = create();
@@ -96,7 +82,7 @@ final class CommitLoop {
      * <ul>
      *   <li>Its buffer has no room for a record batch of each output partition.
      *   <li>A topic has new partitions. With old metadata, the two producers would send a key to different ones.
-     *   <li>The brokers no longer need the time that {@link #allowMoreTime} has added.
+     *   <li>The brokers no longer need the time that {@link ProducerTimeouts#increase} has added.
      * </ul>
      *
      * @return false if the lane stops, and the new producer could not connect
@@ -104,11 +90,9 @@ final class CommitLoop {
     private synchronized boolean replaceIfOutdated() throws InterruptedException {
         int fitting = lane.settings.batchSize(lane.outputTopics.partitionCount());
         int changes = lane.outputTopics.partitionChanges();
-        boolean fastAgain = settings != configured && fastCommits >= FAST_COMMITS;
-        if ((fitting < batchSize || changes != partitionChanges || fastAgain) && !lane.isStopping()) {
+        if (!lane.isStopping() && (timeouts.restoreIfFast() || fitting < batchSize || changes != partitionChanges)) {
             batchSize = Math.min(batchSize, fitting);
             partitionChanges = changes;
-            settings = fastAgain ? configured : settings;
             close(CLOSE_TIMEOUT);
             producer = create();
             if (!connect()) {
@@ -122,7 +106,7 @@ final class CommitLoop {
     /** Runs one transaction. At the end it is committed, or its records are back in the {@link CommitQueue}. */
     private void runTransaction() throws InterruptedException {
         TransactionContents batch = new TransactionContents();
-        begun = System.nanoTime();
+        timeouts.transactionBegins();
         TxnResult<Transaction<byte[], byte[]>> opened = producer.beginTransaction();
         Transaction<byte[], byte[]> transaction = opened.fold(open -> open, error -> null);
         TxnError error = transaction == null ? opened.error().orElseThrow() : send(batch, transaction);
@@ -155,7 +139,7 @@ final class CommitLoop {
                         && !searching
                         && transaction.flush().isSuccess()) {
                     searching = true;
-                    parts = RecordParts.afterTimeout(settings.properties());
+                    parts = RecordParts.afterTimeout(timeouts.settings().properties());
                 }
                 if (separately) {
                     batch.hasDeliveredOutput = false;
@@ -169,13 +153,13 @@ final class CommitLoop {
             if (transaction.failure().isPresent()) {
                 break;
             }
-            batch.isOld = isOld();
+            batch.isOld = timeouts.isOld();
             records = commits.take(batch);
         }
         long flushStart = System.nanoTime();
         TxnError error = transaction.flush().error().orElse(null);
-        batch.flushedSlowly =
-                System.nanoTime() - flushStart > settings.callTimeout().toNanos() / 5;
+        batch.flushedSlowly = System.nanoTime() - flushStart
+                > timeouts.settings().callTimeout().toNanos() / 5;
         if (error == null) {
             batch.topics.forEach(topic -> lane.outputTopics.updatePartitionCount(topic, producer.partitionsFor(topic)));
         }
@@ -201,7 +185,7 @@ final class CommitLoop {
             batch.topics.add(topic);
             if (parts != null
                     && parts.add(output)
-                    && !isOld()
+                    && !timeouts.isOld()
                     && !transaction.flush().isSuccess()) {
                 return;
             }
@@ -222,7 +206,8 @@ final class CommitLoop {
         boolean wasInDoubt = isInDoubt(result);
         while (isInDoubt(result)
                 && !lane.isStopping()
-                && System.nanoTime() - start < settings.transactionTimeout().toNanos()) {
+                && System.nanoTime() - start
+                        < timeouts.settings().transactionTimeout().toNanos()) {
             result = transaction.commit();
         }
         if (wasInDoubt && result.isSuccess()) {
@@ -238,8 +223,7 @@ final class CommitLoop {
     }
 
     private void committed(TransactionContents batch) {
-        fastCommits =
-                System.nanoTime() - begun < configured.transactionTimeout().toNanos() / 2 ? fastCommits + 1 : 0;
+        timeouts.transactionEnded(true);
         commits.committed(batch);
         lane.committed(batch);
     }
@@ -250,22 +234,11 @@ final class CommitLoop {
             @Nullable TxnError error,
             boolean handedOver)
             throws InterruptedException {
-        fastCommits = 0;
+        timeouts.transactionEnded(false);
         TxnError reason = error != null ? error : previousNotCommitted();
-        // An instance with the same name fences both producers of a lane. Only the first producer counts this, and
-        // before it is replaced. Otherwise both instances could stop.
-        if (number == 0 && lane.settings.named && isFenced(reason) && fencings.isTooOften()) {
-            lane.stop(StopReason.of(
-                    Kind.DUPLICATE_INSTANCE_NAME,
-                    "Another running processor has the same instance name as this one (" + lane.settings.name
-                            + "). Give each processor of the group its own, or none",
-                    reason.cause()));
-        }
-        boolean timedOutAfterSplit = isSlow(reason) && RecordParts.hasSplitBatches(producer.metrics());
-        if (isSlow(reason)) {
-            batch.records.forEach(record -> record.timedOutAfterSplit = timedOutAfterSplit);
-        }
-        boolean firstTimeoutAfterSplit = timedOutAfterSplit && lane.topicLimits.timedOutAfterSplit();
+        stopIfNameIsInUse(reason);
+        boolean slow = timeouts.isSlow(reason);
+        boolean mayBeTooLarge = slow && noteSplitBatches(batch);
         boolean usable = false;
         boolean hasMoreTime = false;
         if (handedOver && reason.inDoubt()) {
@@ -281,17 +254,17 @@ final class CommitLoop {
             usable = true;
         } else if (transaction != null && reason.action() != Action.RECREATE) {
             usable = transaction.abort().isSuccess();
-            if (error != null && isSlow(reason)) {
+            // The time for the abort counts, too.
+            slow = timeouts.isSlow(reason);
+            if (error != null && slow) {
                 usable = false;
-                // More time does not help if a record is too large. But if the next transaction times out too, the
-                // splits may have been harmless.
-                hasMoreTime = !firstTimeoutAfterSplit && allowMoreTime();
+                hasMoreTime = !mayBeTooLarge && timeouts.increase();
             }
         }
         lane.input().notCommitted(batch, reason);
-        boolean refused = handleRejectedOutputs(batch, reason);
-        if (!refused && !hasMoreTime) {
-            handleSlowOutputs(batch, reason);
+        boolean refused = failedOutputs.handleRejected(batch, slow);
+        if (slow && !refused && !hasMoreTime) {
+            failedOutputs.handleSlow(batch, reason);
         }
         Duration pause = error == null || refused ? Duration.ZERO : lane.backoff.beforeResend(batch, reason);
         if (!usable && lane.isStopping()) {
@@ -313,6 +286,30 @@ final class CommitLoop {
         }
     }
 
+    private void stopIfNameIsInUse(TxnError reason) {
+        // An instance with the same name fences both producers of a lane. Only the first producer counts this, and
+        // before it is replaced. Otherwise both instances could stop.
+        if (number == 0 && lane.settings.named && isFenced(reason) && fencings.isTooOften()) {
+            lane.stop(StopReason.of(
+                    Kind.DUPLICATE_INSTANCE_NAME,
+                    "Another running processor has the same instance name as this one (" + lane.settings.name
+                            + "). Give each processor of the group its own, or none",
+                    reason.cause()));
+        }
+    }
+
+    /**
+     * After a timeout, marks the records if the producer has split record batches. One of their outputs may then be too
+     * large for its topic, and more time would not help.
+     *
+     * @return true only for the first such timeout. If the next transaction times out too, the splits may be harmless
+     */
+    private boolean noteSplitBatches(TransactionContents batch) {
+        boolean split = RecordParts.hasSplitBatches(producer.metrics());
+        batch.records.forEach(record -> record.timedOutAfterSplit = split);
+        return split && lane.topicLimits.timedOutAfterSplit();
+    }
+
     /**
      * {@return whether another producer uses the transactional id} A transaction timeout causes the same error, so this
      * ignores errors that come after the timeout.
@@ -320,7 +317,7 @@ final class CommitLoop {
     private boolean isFenced(TxnError error) {
         return (error.cause() instanceof ProducerFencedException
                         || error.cause() instanceof InvalidProducerEpochException)
-                && System.nanoTime() - begun < settings.transactionTimeout().toNanos();
+                && !timeouts.isExpired();
     }
 
     private static TxnError previousNotCommitted() {
@@ -330,119 +327,14 @@ final class CommitLoop {
                 Condition.USABLE);
     }
 
-    /**
-     * Finds the input records whose outputs a broker has rejected because of their content. The transform is called
-     * again for them. If a broker rejects a whole record batch, the lane sends its outputs again one by one, to find
-     * the invalid one.
-     *
-     * @return whether there are such records
-     */
-    private boolean handleRejectedOutputs(TransactionContents batch, TxnError reason) {
-        Map<BufferedRecord, Throwable> refused = new HashMap<>();
-        Map<String, BufferedRecord> undelivered = new HashMap<>();
-        for (FailedOutput output : batch.failedOutputs) {
-            if (isBecauseOfContent(output.cause())) {
-                refused.put(output.input(), output.cause());
-                lane.topicLimits.rejectedByBroker(output.topic());
-            } else if (output.cause() instanceof TimeoutException) {
-                undelivered.putIfAbsent(output.topic(), output.input());
-            }
-        }
-        Map<BufferedRecord, MissingTopicException> deleted = new HashMap<>();
-        undelivered.forEach((topic, record) -> {
-            MissingTopicException missing = lane.outputTopics.deleted(topic);
-            if (missing != null) {
-                deleted.put(record, missing);
-            }
-        });
-        if (!deleted.isEmpty()) {
-            deleted.forEach(failures::refused);
-            return true;
-        }
-        if (!refused.isEmpty() && rejectForbiddenOutputs(batch)) {
-            return true;
-        }
-        if (refused.size() > 1 || isSlow(reason)) {
-            commits.useSmallTransactions(isSlow(reason));
-        } else {
-            refused.forEach(failures::refused);
-        }
-        return !refused.isEmpty();
-    }
-
-    /**
-     * Finds all transformed records with an output that its topic forbids. Otherwise each of them would abort another
-     * transaction.
-     *
-     * @return whether there are such records
-     */
-    private boolean rejectForbiddenOutputs(TransactionContents batch) {
-        List<BufferedRecord> records = new ArrayList<>(batch.records);
-        records.addAll(commits.takeUnsent());
-        // Skip dead letters and outputs that a database has stored. Their rejection stops the processor, so the broker
-        // must decide.
-        records.removeIf(record -> record.deadLetter != null || record.queue.route.databaseTransform() != null);
-        boolean found = false;
-        for (BufferedRecord record : records) {
-            RuntimeException violation = lane.topicLimits.violation(record, record.outputs);
-            if (violation != null) {
-                failures.refused(record, violation);
-                found = true;
-            }
-        }
-        return found;
-    }
-
-    /**
-     * Handles a record whose own outputs arrive only in part, so that no smaller transaction can help. If they are the
-     * outputs of a batch, the transform is called again for each of its records.
-     */
-    private void handleSlowOutputs(TransactionContents batch, TxnError reason) {
-        BufferedRecord record = batch.failedRecord;
-        if (record == null || !batch.hasDeliveredOutput || !isSlow(reason)) {
-            return;
-        }
-        if (record.batch != null) {
-            batch.divided = true;
-            failures.refused(record, reason.cause());
-        } else {
-            LOG.warn(
-                    "{}: the brokers have not accepted all outputs of {} in time (outputs: {}). This can block the other records"
-                            + " of this lane. Check that all output partitions are available. If the outputs need more"
-                            + " time, set delivery.timeout.ms of the producers above that time, and set transaction.timeout.ms"
-                            + " to twice delivery.timeout.ms",
-                    lane,
-                    record,
-                    record.outputs.size());
-        }
-    }
-
-    /** {@return whether the brokers may need more time than a transaction has} */
-    private boolean isSlow(TxnError reason) {
-        boolean undelivered = reason.operation() == Operation.SEND && reason.cause() instanceof TimeoutException;
-        return undelivered || isOld();
-    }
-
-    /** {@return whether half of the transaction timeout has passed} */
-    private boolean isOld() {
-        return System.nanoTime() - begun > settings.transactionTimeout().toNanos() / 2;
-    }
-
-    /** A TxnException means that this record was not sent, because an earlier record of the transaction had failed. */
-    private static boolean isBecauseOfContent(Throwable refusal) {
-        return !(refusal instanceof TxnException)
-                && ErrorClassifier.classify(Operation.SEND, refusal, Condition.USABLE)
-                        .recordLevel();
-    }
-
     /** Replaces the producer by a new one with the same transactional id. Returns false if the lane stops. */
     private boolean replaceProducer(TxnError reason) throws InterruptedException {
         close(CLOSE_TIMEOUT);
         producer = create();
         boolean connected = !lane.isStopping() && connect();
         if (connected) {
-            lane.notifyListeners(
-                    listener -> listener.onProducerRecreated(lane.number, settings.transactionalId(), reason));
+            lane.notifyListeners(listener -> listener.onProducerRecreated(
+                    lane.number, timeouts.settings().transactionalId(), reason));
         }
         return connected;
     }
@@ -458,14 +350,11 @@ final class CommitLoop {
             if (error == null) {
                 connecting = false;
                 lane.clientCreated(
-                        String.valueOf(settings.properties().get(ProducerConfig.CLIENT_ID_CONFIG)), producer::metrics);
+                        String.valueOf(timeouts.settings().properties().get(ProducerConfig.CLIENT_ID_CONFIG)),
+                        producer::metrics);
                 return true;
             }
-            if (error.cause() instanceof InvalidTxnTimeoutException && settings != configured) {
-                // The brokers have a lower transaction.max.timeout.ms than allowMoreTime() expects.
-                settings = configured;
-                longestTransaction = configured.transactionTimeout();
-            } else if (!lane.backoff.waitBeforeRetry(error)) {
+            if (!timeouts.restoreIfRejected(error) && !lane.backoff.waitBeforeRetry(error)) {
                 return false;
             }
             if (error.action() != Action.RETRY_CALL) {
@@ -492,31 +381,12 @@ final class CommitLoop {
                     + " with the pattern type PREFIXED.";
         }
         return ErrorBuilder.withDetail(
-                initFailure, "The transactional id is " + settings.transactionalId() + "." + advice);
-    }
-
-    /**
-     * Doubles the transaction timeout and the call timeout of the next producer, up to one minute or the maximum of the
-     * brokers.
-     *
-     * @return false if the timeouts cannot grow
-     */
-    private boolean allowMoreTime() {
-        Duration doubled = settings.transactionTimeout().multipliedBy(2);
-        if (doubled.compareTo(longestTransaction) > 0) {
-            return false;
-        }
-        settings = settings.toBuilder()
-                .transactionTimeout(doubled)
-                .callTimeout(Duration.ofMillis(
-                        Math.min(Integer.MAX_VALUE, 2 * settings.callTimeout().toMillis())))
-                .build();
-        return true;
+                initFailure, "The transactional id is " + timeouts.settings().transactionalId() + "." + advice);
     }
 
     private TransactionalProducer<byte[], byte[]> create() {
         return TransactionalProducer.create(
-                settings.toBuilder()
+                timeouts.settings().toBuilder()
                         .property(ProducerConfig.BATCH_SIZE_CONFIG, batchSize)
                         .build(),
                 ByteArraySerializer::new,

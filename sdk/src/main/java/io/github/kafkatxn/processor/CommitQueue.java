@@ -82,9 +82,6 @@ final class CommitQueue {
 
     private int smallCommitsLeft;
 
-    /** How many records a small transaction takes at once. */
-    private int smallStep;
-
     /** Commit as soon as possible, without the interval. */
     private boolean urgent;
 
@@ -323,7 +320,9 @@ final class CommitQueue {
                     ? CHECK_INTERVAL_NANOS
                     : ends ? 0 : intervalNanos(batch) - (System.nanoTime() - lastHandOver);
             takeReady(batch, taken);
-            batch.complete = left <= 0;
+            // A small transaction takes one record at a time, so others may be ready.
+            boolean takesMore = usesSmallTransactions() && !taken.isEmpty() && !ends;
+            batch.complete = left <= 0 && !takesMore;
             if (!taken.isEmpty()) {
                 break;
             }
@@ -351,7 +350,7 @@ final class CommitQueue {
 
     private void takeReady(TransactionContents batch, List<BufferedRecord> taken) {
         int count = partitions.size();
-        int atOnce = batch.isOld ? 0 : usesSmallTransactions() ? smallStep : RECORDS_AT_ONCE;
+        int atOnce = batch.isOld ? 0 : usesSmallTransactions() ? 1 : RECORDS_AT_ONCE;
         int limit = Math.min(atOnce, maxTransaction - batch.records.size());
         for (int i = 0; i < count && taken.size() < limit; i++) {
             PartitionQueue queue = partitions.get((firstPartition + i) % count);
@@ -408,13 +407,10 @@ final class CommitQueue {
 
     /**
      * Makes the next transactions small, and their outputs are sent one by one. Used after a failure without a clear
-     * cause: it shows which record is invalid, and slow brokers need less time for a transaction.
-     *
-     * @param slow whether the failure was a timeout. A transaction can then end after each record, because the outputs
-     *     of a few records may already need more than the transaction timeout
+     * cause: it shows which record is invalid, and slow brokers need less time for a transaction. Such a transaction
+     * takes one record at a time, because the outputs of a few records can exceed the transaction timeout.
      */
-    synchronized void useSmallTransactions(boolean slow) {
-        smallStep = slow ? 1 : SMALL_TRANSACTION;
+    synchronized void useSmallTransactions() {
         maxTransaction = SMALL_TRANSACTION;
         smallCommitsLeft = SMALL_COMMITS;
     }

@@ -73,15 +73,15 @@ class CommitQueueTest {
     }
 
     @Test
-    void afterATimeoutATransactionCanEndAfterEachRecord() throws InterruptedException {
-        for (PartitionQueue queue : commits.partitions()) {
-            BufferedRecord record = record(queue, new byte[1]);
-            commits.append(queue, List.of(record), new OffsetAndMetadata(1));
-            commits.transformed(record);
-        }
-        commits.useSmallTransactions(true);
+    void aSmallTransactionTakesOneRecordAtATimeUntilItIsOld() throws InterruptedException {
+        addBacklog();
+        commits.useSmallTransactions();
+        TransactionContents batch = new TransactionContents();
 
-        assertThat(commits.take(new TransactionContents())).hasSize(1);
+        assertThat(commits.take(batch)).hasSize(1);
+        assertThat(commits.take(batch)).hasSize(1);
+        batch.isOld = true;
+        assertThat(commits.take(batch)).isEmpty();
     }
 
     /** The limit for the number of records does not apply to slow partitions. */
@@ -95,7 +95,7 @@ class CommitQueueTest {
     @Test
     void transactionsGrowOnlyAfterAFastFlush() {
         TransactionContents batch = new TransactionContents();
-        commits.useSmallTransactions(false);
+        commits.useSmallTransactions();
 
         batch.flushedSlowly = true;
         Collections.nCopies(10, batch).forEach(commits::committed);
@@ -108,12 +108,8 @@ class CommitQueueTest {
 
     @Test
     void afterAFailureATransactionIsAtMostTwiceAsLargeAsACommittedOne() throws InterruptedException {
-        PartitionQueue queue = add("in", 1);
-        List<BufferedRecord> backlog =
-                Stream.generate(() -> record(queue, new byte[1])).limit(1_000).toList();
-        commits.append(queue, backlog, new OffsetAndMetadata(1_000));
-        backlog.forEach(commits::transformed);
-        commits.useSmallTransactions(false);
+        List<BufferedRecord> backlog = addBacklog();
+        commits.useSmallTransactions();
         TransactionContents small = new TransactionContents();
         small.records.addAll(backlog.subList(0, 10));
 
@@ -153,6 +149,15 @@ class CommitQueueTest {
         Map<PartitionQueue, OffsetAndMetadata> offsets = new HashMap<>();
         queue.addOffsetWithoutRecord(offsets, System.nanoTime());
         return Objects.requireNonNull(offsets.get(queue));
+    }
+
+    private List<BufferedRecord> addBacklog() {
+        PartitionQueue queue = add("in", 1);
+        List<BufferedRecord> backlog =
+                Stream.generate(() -> record(queue, new byte[1])).limit(1_000).toList();
+        commits.append(queue, backlog, new OffsetAndMetadata(1_000));
+        backlog.forEach(commits::transformed);
+        return backlog;
     }
 
     private PartitionQueue addRecordToEachPartition(int size) {
