@@ -195,7 +195,10 @@ class SlowCoordinatorTest extends ProcessorContract {
         CountDownLatch transformed = new CountDownLatch(2);
         start(withShortTransactionTimeout(settings(topics, Protocol.CLASSIC, events))
                 .on(topics.input(), (record, outputs) -> {
-                    topics.copy().transform(record, outputs);
+                    // The other member commits only an offset, so the record of that partition must have no output.
+                    if (record.partition() == 1) {
+                        topics.copy().transform(record, outputs);
+                    }
                     transformed.countDown();
                 }));
         probe().awaitCommittedOffset(topics.group(), topics.partition(0), 0);
@@ -225,7 +228,7 @@ class SlowCoordinatorTest extends ProcessorContract {
         offsets.remove();
 
         eventually("both records").until(() -> events.processed() == 2);
-        assertEachOnce(topics);
+        assertThat(probe().committedValues(topics.out())).containsExactly("1:0000");
     }
 
     private static ProcessorBuilder<ExactlyOnceProcessor> withShortTransactionTimeout(
