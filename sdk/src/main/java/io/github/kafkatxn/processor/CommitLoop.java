@@ -90,7 +90,8 @@ final class CommitLoop {
     private synchronized boolean replaceIfOutdated() throws InterruptedException {
         int fitting = lane.settings.batchSize(lane.outputTopics.partitionCount());
         int changes = lane.outputTopics.partitionChanges();
-        if (!lane.isStopping() && (timeouts.restoreIfFast() || fitting < batchSize || changes != partitionChanges)) {
+        boolean fastAgain = timeouts.restoreIfFast();
+        if ((fitting < batchSize || changes != partitionChanges || fastAgain) && !lane.isStopping()) {
             batchSize = Math.min(batchSize, fitting);
             partitionChanges = changes;
             close(CLOSE_TIMEOUT);
@@ -254,7 +255,7 @@ final class CommitLoop {
             usable = true;
         } else if (transaction != null && reason.action() != Action.RECREATE) {
             usable = transaction.abort().isSuccess();
-            // The time for the abort counts, too.
+            // A slow abort also shows that the brokers are slow.
             slow = timeouts.isSlow(reason);
             if (error != null && slow) {
                 usable = false;
@@ -299,8 +300,8 @@ final class CommitLoop {
     }
 
     /**
-     * After a timeout, marks the records if the producer has split record batches. One of their outputs may then be too
-     * large for its topic, and more time would not help.
+     * After a timeout, sets {@link BufferedRecord#timedOutAfterSplit} if the producer has split record batches. One of
+     * their outputs may then be too large for its topic, and more time would not help.
      *
      * @return true only for the first such timeout. If the next transaction times out too, the splits may be harmless
      */

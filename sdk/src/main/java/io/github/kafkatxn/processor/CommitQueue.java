@@ -320,7 +320,7 @@ final class CommitQueue {
                     ? CHECK_INTERVAL_NANOS
                     : ends ? 0 : intervalNanos(batch) - (System.nanoTime() - lastHandOver);
             takeReady(batch, taken);
-            // A small transaction takes one record at a time, so others may be ready.
+            // A small transaction gets its records one by one, so more records may be ready.
             boolean takesMore = usesSmallTransactions() && !taken.isEmpty() && !ends;
             batch.complete = left <= 0 && !takesMore;
             if (!taken.isEmpty()) {
@@ -407,8 +407,9 @@ final class CommitQueue {
 
     /**
      * Makes the next transactions small, and their outputs are sent one by one. Used after a failure without a clear
-     * cause: it shows which record is invalid, and slow brokers need less time for a transaction. Such a transaction
-     * takes one record at a time, because the outputs of a few records can exceed the transaction timeout.
+     * cause: it shows which record is invalid, and slow brokers need less time for a transaction. The producer checks
+     * the age of such a transaction after each record, because sending the outputs of a few records can take longer
+     * than the transaction timeout.
      */
     synchronized void useSmallTransactions() {
         maxTransaction = SMALL_TRANSACTION;

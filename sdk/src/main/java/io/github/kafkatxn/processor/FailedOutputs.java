@@ -30,8 +30,8 @@ final class FailedOutputs {
      * again for them. If a broker rejects a whole record batch, the lane sends its outputs again one by one, to find
      * the invalid one.
      *
-     * @param slow whether the transaction has timed out. The lane then sends the outputs one by one, too
-     * @return whether there are such records
+     * @param slow whether the transaction was too slow. The lane then sends the outputs one by one, too
+     * @return whether a broker has rejected an output, or the topic of an output was deleted
      */
     boolean handleRejected(TransactionContents batch, boolean slow) {
         Map<BufferedRecord, Throwable> refused = new HashMap<>();
@@ -58,7 +58,8 @@ final class FailedOutputs {
         if (!refused.isEmpty() && rejectForbiddenOutputs(batch)) {
             return true;
         }
-        if (refused.size() > 1 || slow) {
+        // A slow transaction must not hide the rejection of a record that was sent alone.
+        if (refused.size() > 1 || (slow && !refused.containsKey(batch.failedRecord))) {
             lane.commits.useSmallTransactions();
         } else {
             refused.forEach(lane.failures::refused);
@@ -103,9 +104,9 @@ final class FailedOutputs {
             lane.failures.refused(record, reason.cause());
         } else {
             LOG.warn(
-                    "{}: the brokers have not accepted all outputs of {} in time (outputs: {}). This can block the other records"
-                            + " of this lane. Check that all output partitions are available. If the outputs need more"
-                            + " time, set delivery.timeout.ms of the producers above that time, and set transaction.timeout.ms"
+                    "{}: the brokers have not accepted all outputs of {} in time (number of outputs: {}). This can block the other records"
+                            + " of this lane. Check that all output partitions are available. If they are, set"
+                            + " delivery.timeout.ms of the producers above the time that the outputs need, and set transaction.timeout.ms"
                             + " to twice delivery.timeout.ms",
                     lane,
                     record,

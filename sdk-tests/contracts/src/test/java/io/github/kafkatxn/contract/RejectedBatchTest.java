@@ -151,6 +151,29 @@ class RejectedBatchTest {
         assertThat(batchCalls).hasValue(1);
     }
 
+    /** Each abort needs half of the transaction timeout, which cannot grow. */
+    @Test
+    @WithKafka(properties = "transaction.max.timeout.ms=4000")
+    void aRejectedOutputIsFoundAlthoughTheBrokersAreSlow(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1", "dead:1");
+        kafka.produce("in", null, "a");
+        kafka.faults().on(ApiKey.PRODUCE).topic("out").everyTime().answerWith(Errors.INVALID_RECORD);
+        kafka.faults().on(ApiKey.END_TXN).everyTime().delay(Duration.ofMillis(2_100));
+
+        try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
+                .producerProperty("transaction.timeout.ms", 4_000)
+                .producerProperty("max.block.ms", 4_000)
+                .deadLetterTopic("dead")
+                .maxAttempts(1)
+                .on(IN, (record, outputs) -> outputs.send(OUT, null, "invalid"))
+                .build()) {
+            processor.start();
+            kafka.awaitLagZero("g");
+        }
+
+        assertThat(kafka.records("dead")).extracting(TopicRecord::value).containsExactly("a");
+    }
+
     /** Each output of 1,000 bytes needs its own request, and the timeouts cannot grow. */
     private static ProcessorBuilder<ExactlyOnceProcessor> withShortDelivery(ReferenceCluster kafka) {
         return ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
