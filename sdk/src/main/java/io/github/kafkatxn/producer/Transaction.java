@@ -441,10 +441,7 @@ public final class Transaction<K, V> {
             RuntimeException late = core.calls.once(Operation.SEND, deadline, core.client::flush);
             if (late != null) {
                 return notDelivered(
-                        late,
-                        deadline,
-                        " (this limit is the callTimeout of a TransactionalProducer. In a processor, it is half of"
-                                + " transaction.timeout.ms, and in an outbox 30 s; in both, a longer max.block.ms replaces it)");
+                        late, deadline, " (callTimeout; the guide settings.md explains how to increase it)");
             }
             flushed = true;
         }
