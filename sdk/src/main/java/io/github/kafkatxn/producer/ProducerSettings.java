@@ -157,12 +157,11 @@ public final class ProducerSettings {
     }
 
     /** {@return how calls are repeated within their timeout} */
-    public RetryConfig retry() {
+    RetryConfig retry() {
         return retry;
     }
 
-    /** {@return the listeners for transaction events} */
-    public List<TransactionListener> listeners() {
+    List<TransactionListener> listeners() {
         return listeners;
     }
 
