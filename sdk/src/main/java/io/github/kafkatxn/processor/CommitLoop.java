@@ -303,7 +303,8 @@ final class CommitLoop {
      * After a timeout, sets {@link BufferedRecord#timedOutAfterSplit} if the producer has split record batches. One of
      * their outputs may then be too large for its topic, and more time would not help.
      *
-     * @return true only for the first such timeout. If the next transaction times out too, the splits may be harmless
+     * @return true only for the first such timeout. If the next transaction times out too, the cause may be slow
+     *     brokers instead
      */
     private boolean noteSplitBatches(TransactionContents batch) {
         boolean split = RecordParts.hasSplitBatches(producer.metrics());
@@ -355,7 +356,7 @@ final class CommitLoop {
                         producer::metrics);
                 return true;
             }
-            if (!timeouts.restoreIfRejected(error) && !lane.backoff.waitBeforeRetry(error)) {
+            if (!timeouts.decreaseIfRejected(error) && !lane.backoff.waitBeforeRetry(error)) {
                 return false;
             }
             if (error.action() != Action.RETRY_CALL) {

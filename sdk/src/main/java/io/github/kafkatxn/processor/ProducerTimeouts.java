@@ -18,6 +18,7 @@ final class ProducerTimeouts {
     private final ProducerSettings configured;
     private ProducerSettings settings;
     private Duration longestTransaction = Duration.ofMinutes(1);
+    private int factor = 1;
     private long begun;
     private long fastCommits;
 
@@ -63,40 +64,43 @@ final class ProducerTimeouts {
      * @return false if the timeouts cannot grow
      */
     boolean increase() {
-        Duration doubled = settings.transactionTimeout().multipliedBy(2);
-        if (doubled.compareTo(longestTransaction) > 0) {
-            return false;
+        boolean possible = settings.transactionTimeout().multipliedBy(2).compareTo(longestTransaction) <= 0;
+        if (possible) {
+            useFactor(2 * factor);
         }
-        settings = settings.toBuilder()
-                .transactionTimeout(doubled)
-                .callTimeout(Duration.ofMillis(
-                        Math.min(Integer.MAX_VALUE, 2 * settings.callTimeout().toMillis())))
-                .build();
-        return true;
+        return possible;
     }
 
     /** {@return whether it has restored the configured timeouts, because the brokers are fast again} */
     boolean restoreIfFast() {
-        return fastCommits >= FAST_COMMITS && restore();
+        boolean fastAgain = factor > 1 && fastCommits >= FAST_COMMITS;
+        if (fastAgain) {
+            useFactor(1);
+        }
+        return fastAgain;
     }
 
     /**
-     * Restores the configured timeouts permanently, if the brokers have a lower {@code transaction.max.timeout.ms} than
-     * {@link #increase} expects.
+     * Reverts the last {@link #increase} if it has exceeded {@code transaction.max.timeout.ms} of the brokers. The
+     * timeouts then never grow that far again.
      *
      * @return whether that was the cause of the error
      */
-    boolean restoreIfRejected(TxnError initFailure) {
-        boolean rejected = initFailure.cause() instanceof InvalidTxnTimeoutException && restore();
+    boolean decreaseIfRejected(TxnError initFailure) {
+        boolean rejected = factor > 1 && initFailure.cause() instanceof InvalidTxnTimeoutException;
         if (rejected) {
-            longestTransaction = configured.transactionTimeout();
+            useFactor(factor / 2);
+            longestTransaction = settings.transactionTimeout();
         }
         return rejected;
     }
 
-    private boolean restore() {
-        boolean increased = settings != configured;
-        settings = configured;
-        return increased;
+    private void useFactor(int newFactor) {
+        factor = newFactor;
+        settings = configured.toBuilder()
+                .transactionTimeout(configured.transactionTimeout().multipliedBy(factor))
+                .callTimeout(Duration.ofMillis(Math.min(
+                        Integer.MAX_VALUE, factor * configured.callTimeout().toMillis())))
+                .build();
     }
 }
