@@ -105,7 +105,7 @@ final class FailedOutputs {
         } else {
             LOG.warn(
                     "{}: the brokers have not accepted all outputs of {} in time (number of outputs: {}). This can block the other records"
-                            + " of this lane. Check that all output partitions are available. If they are, set"
+                            + " of this lane. Check that all output partitions are available. If the partitions are available, set"
                             + " delivery.timeout.ms of the producers above the time that the outputs need, and set transaction.timeout.ms"
                             + " to twice delivery.timeout.ms",
                     lane,
