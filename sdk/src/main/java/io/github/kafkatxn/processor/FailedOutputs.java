@@ -105,9 +105,8 @@ final class FailedOutputs {
         } else {
             LOG.warn(
                     "{}: the brokers have not accepted all outputs of {} in time (number of outputs: {}). This can block the other records"
-                            + " of this lane. Check that all output partitions are available. If the partitions are available, set"
-                            + " delivery.timeout.ms of the producers above the time that the outputs need, and set transaction.timeout.ms"
-                            + " to twice delivery.timeout.ms",
+                            + " of this lane. Check that all output partitions are available. If the partitions are available, increase"
+                            + " the timeouts of the producers (see \"Slow brokers\" in the guide settings.md)",
                     lane,
                     record,
                     record.outputs.size());

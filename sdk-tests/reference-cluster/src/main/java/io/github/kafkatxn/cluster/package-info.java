@@ -12,8 +12,8 @@
  *   <li>Replication: there are no followers. A new leader always has the complete log, so no record is lost and there
  *       are no unclean elections. Partitions cannot be reassigned.
  *   <li>If fewer replicas are running than {@code min.insync.replicas}, a produce request with {@code acks=all} fails,
- *       as in Apache Kafka. But the node still writes transaction markers, so a transaction can end. Apache Kafka waits
- *       for the replicas.
+ *       as in Apache Kafka. But this cluster still writes transaction markers, so a transaction can end. Apache Kafka
+ *       writes them only when enough replicas are running.
  *   <li>Transaction markers wait for a partition without a leader. Apache Kafka 4.4.0 skips them (KAFKA-20734).
  *   <li>Internal topics have one replica on each running node, at most three. This cannot be configured.
  *   <li>{@code __consumer_offsets} and {@code __transaction_state} have Kafka's record format. Tools can read the epoch

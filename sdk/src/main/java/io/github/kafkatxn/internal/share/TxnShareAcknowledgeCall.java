@@ -219,7 +219,7 @@ final class TxnShareAcknowledgeCall {
                 new TimeoutException(
                         "acknowledgements of " + names + " in the group " + member.groupId()
                                 + " were not accepted within "
-                                + deadline.limit().toMillis() + " ms (max.block.ms, or the rest of the call timeout)",
+                                + deadline.limit().toMillis() + " ms (max.block.ms, or the rest of callTimeout)",
                         last),
                 ErrorCodeExceptions.atDeadline(open, failures, last, deadline));
     }

@@ -212,7 +212,7 @@ final class TxnOffsetCommitCall {
         return new RefusedPartitionsException(
                 new TimeoutException(
                         "offsets of the topics " + topicNames(open) + " were not accepted within "
-                                + deadline.limit().toMillis() + " ms (max.block.ms, or the rest of the call timeout)",
+                                + deadline.limit().toMillis() + " ms (max.block.ms, or the rest of callTimeout)",
                         failures.isEmpty() ? last : ErrorCodeExceptions.decisive(failures)),
                 ErrorCodeExceptions.atDeadline(open, failures, last, deadline));
     }
