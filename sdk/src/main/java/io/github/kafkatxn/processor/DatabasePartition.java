@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.RecordSearch;
+import io.github.kafkatxn.internal.client.Timeouts;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import java.time.Duration;
 import java.util.Objects;
@@ -101,7 +102,13 @@ final class DatabasePartition {
         if (position != offset
                 && !followsLastApplied
                 && RecordSearch.contains(
-                        lane.settings.consumerProperties, queue.partition, position, offset, any -> true)) {
+                        lane.settings.consumerProperties,
+                        queue.partition,
+                        position,
+                        offset,
+                        Timeouts.forQueries(
+                                lane.settings.producer(lane.number, 0).properties()),
+                        any -> true)) {
             String interceptor = lane.settings.consumerProperties.containsKey(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG)
                     ? ". A consumer interceptor that drops records also causes this error. In that case, first move its filter into the transform"
                     : "";

@@ -605,4 +605,20 @@ class OutboxOnH2Test {
         @Override
         public void close() {}
     }
+
+    @Test
+    void aLongerMaxBlockAppliesToThePositionTopicToo(ReferenceCluster kafka) throws Exception {
+        Outbox first = shop.outbox(shop.database);
+        shop.send(first, List.of("a"));
+        shop.awaitEmpty("outbox");
+        first.close();
+        kafka.faults().on(ApiKey.DESCRIBE_CONFIGS).everyTime().delay(Duration.ofSeconds(11));
+
+        try (Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
+                .property("max.block.ms", 30_000)
+                .start()) {
+            shop.send(outbox, List.of("b"));
+            shop.awaitEmpty("outbox");
+        }
+    }
 }

@@ -3,6 +3,7 @@ package io.github.kafkatxn.jdbc;
 import io.github.kafkatxn.internal.client.Bootstrap;
 import io.github.kafkatxn.internal.client.Leaders;
 import io.github.kafkatxn.internal.client.RecordSearch;
+import io.github.kafkatxn.internal.client.Timeouts;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
@@ -33,14 +34,14 @@ import org.apache.kafka.common.utils.Utils;
  * @param client the properties of the relay's producer
  */
 record PositionTopic(String name, Map<String, Object> client) {
-    private static final int TIMEOUT_MILLIS = 10_000;
     private static final short REPLICAS = 3;
 
     /** Creates the topic if necessary. Returns the offset after its last record, open transactions included. */
     long prepare() throws InterruptedException {
         Map<String, Object> properties = Bootstrap.connectionProperties(client);
-        properties.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, TIMEOUT_MILLIS);
-        properties.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, TIMEOUT_MILLIS);
+        int timeout = (int) Timeouts.forQueries(client).toMillis();
+        properties.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, timeout);
+        properties.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, timeout);
         Admin admin = Bootstrap.create(properties, () -> Admin.create(properties));
         try {
             if (!admin.listTopics().names().get().contains(name)) {
@@ -119,6 +120,7 @@ record PositionTopic(String name, Map<String, Object> client) {
                 partition(),
                 batch.offset(),
                 end,
+                Timeouts.forQueries(client),
                 record -> Arrays.equals(record.value(), Utils.utf8(batch.id())));
     }
 

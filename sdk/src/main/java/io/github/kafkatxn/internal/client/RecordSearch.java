@@ -14,7 +14,6 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /** Searches a range of offsets for a committed record, with a consumer that belongs to no group. */
 public final class RecordSearch {
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration POLL = Duration.ofMillis(20);
 
     private RecordSearch() {}
@@ -26,15 +25,17 @@ public final class RecordSearch {
      * @param partition the partition
      * @param from the first offset; the search starts later if retention has deleted it
      * @param to the offset after the range
+     * @param timeout how long the search may take
      * @param wanted selects the record
      * @return whether a record matches
-     * @throws TimeoutException if the search takes more than 10 seconds
+     * @throws TimeoutException if the search takes longer than the timeout
      */
     public static boolean contains(
             Map<String, Object> client,
             TopicPartition partition,
             long from,
             long to,
+            Duration timeout,
             Predicate<ConsumerRecord<byte[], byte[]>> wanted) {
         Map<String, Object> properties = Bootstrap.connectionProperties(client);
         properties.remove(ConsumerConfig.CLIENT_ID_CONFIG);
@@ -48,9 +49,11 @@ public final class RecordSearch {
             consumer.assign(Set.of(partition));
             consumer.seek(partition, from);
             long start = System.nanoTime();
-            while (consumer.position(partition, TIMEOUT) < to) {
-                if (System.nanoTime() - start > TIMEOUT.toNanos()) {
-                    throw new TimeoutException("could not read " + partition + " up to offset " + to + " in time");
+            while (consumer.position(partition, timeout) < to) {
+                if (System.nanoTime() - start > timeout.toNanos()) {
+                    throw new TimeoutException(
+                            "could not read " + partition + " up to offset " + to + " within " + timeout.toMillis()
+                                    + " ms. If the brokers are slow, increase max.block.ms of the producer");
                 }
                 for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL)) {
                     if (record.offset() < to && wanted.test(record)) {

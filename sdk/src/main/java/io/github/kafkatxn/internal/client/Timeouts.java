@@ -1,5 +1,6 @@
 package io.github.kafkatxn.internal.client;
 
+import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -44,6 +45,15 @@ public final class Timeouts {
             properties.put(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, Long.toString(delivery));
         }
         properties.put(ProducerConfig.TRANSACTION_TIMEOUT_CONFIG, Long.toString(Math.max(10_000, delivery)));
+    }
+
+    /**
+     * {@return how long other clients that work for a producer may wait: {@code max.block.ms}, but at least 10 s}
+     *
+     * @param producer the properties of the producer, after {@link ConfigVariables#resolve}
+     */
+    public static Duration forQueries(Map<String, Object> producer) {
+        return Duration.ofMillis(Math.max(10_000, millis(producer, ProducerConfig.MAX_BLOCK_MS_CONFIG)));
     }
 
     /** Sets timeouts for an OAuth token service. By default, the constructor of a client can wait for it forever. */
