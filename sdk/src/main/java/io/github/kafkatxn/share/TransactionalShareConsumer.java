@@ -111,10 +111,10 @@ public final class TransactionalShareConsumer<K, V> implements AutoCloseable {
      * @throws UnsupportedVersionException if kafka-clients is older than 4.2.0
      */
     public static <K, V> TransactionalShareConsumer<K, V> create(
-            Map<String, Object> properties, Deserializer<K> keyDeserializer, Deserializer<V> valueDeserializer) {
+            Map<String, ?> properties, Deserializer<K> keyDeserializer, Deserializer<V> valueDeserializer) {
         ClientVersion.checkForShareGroups();
-        PropertyChecks.warnOfMisspeltNames(properties);
         Map<String, Object> all = new HashMap<>(properties);
+        PropertyChecks.warnOfMisspeltNames(all);
         Object group = ConfigVariables.resolve(all).get(ConsumerConfig.GROUP_ID_CONFIG);
         if (group == null || group.toString().isBlank()) {
             throw new IllegalArgumentException(
