@@ -289,8 +289,8 @@ public final class ProcessorBuilder<P extends Processor> {
      * The default is 365 days. In a consumer group, {@code resume()} restarts this time for each waiting record. So
      * does a rebalance that revokes its partition.
      *
-     * <p>The processor starts and checks this time only after an attempt has failed. So it can stop later than this
-     * time, especially if each attempt takes long.
+     * <p>The processor compares the waiting time with this limit only after a failed attempt. So the stop can come
+     * later, especially if each attempt takes long.
      *
      * @param time from 1 ms to 100,000 days
      * @return this

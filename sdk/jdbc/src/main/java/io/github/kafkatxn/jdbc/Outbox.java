@@ -207,7 +207,7 @@ public final class Outbox implements AutoCloseable {
 
         /**
          * This relay takes over if the active one makes no progress for this time, default 15 s. {@link Outbox#close()}
-         * can take over sooner. If the time is shorter than a Kafka transaction, the relays of several instances can
+         * can take over sooner. If a Kafka transaction takes longer than this time, the relays of several instances can
          * interrupt each other again and again. That delays the records, but causes no duplicates.
          *
          * @param time from 3 s to 1 hour
