@@ -80,23 +80,39 @@ final class DatabaseBatch<K, V> {
     /** {@return how many records have their outputs now} */
     private int transact(DatabasePartition partition) throws Exception {
         partition.requireSameTopic(records.get(records.size() - 1));
-        long offset = first.input.offset();
-        long from = partition.firstOffsetWithoutOutputs(offset);
-        List<StoredOutputs> outputs;
-        DatabaseTransaction<K, V> transaction =
-                Objects.requireNonNull(route.databaseTransform()).begin(lane.settings.groupId, partition.id);
-        AutoCloseable ending = () -> close(transaction);
-        try (ending) {
-            long position = transaction.position().orElse(from);
-            outputs = read(transaction, from, Math.min(position, offset + 1));
-            if (offset >= position) {
-                partition.requireNoGap(transaction, position, first);
-                outputs.addAll(apply(transaction));
-            } else if (outputs.stream().noneMatch(stored -> stored.offset() == offset)) {
-                throw partition.alreadyCommitted(transaction, position, offset);
+        long from = partition.firstOffsetWithoutOutputs(first.input.offset());
+        while (!first.queue.leaving) {
+            long position;
+            List<StoredOutputs> outputs;
+            DatabaseTransaction<K, V> transaction =
+                    Objects.requireNonNull(route.databaseTransform()).begin(lane.settings.groupId, partition.id);
+            AutoCloseable ending = () -> close(transaction);
+            try (ending) {
+                position = transaction.position().orElse(from);
+                outputs = partition.needsSearch(position, first)
+                        ? null
+                        : readOrApply(partition, transaction, from, position);
             }
+            if (outputs != null) {
+                return finish(partition, outputs);
+            }
+            partition.search(position, first);
         }
-        return finish(partition, outputs);
+        return 0;
+    }
+
+    private List<StoredOutputs> readOrApply(
+            DatabasePartition partition, DatabaseTransaction<K, V> transaction, long from, long position)
+            throws Exception {
+        long offset = first.input.offset();
+        List<StoredOutputs> outputs = read(transaction, from, Math.min(position, offset + 1));
+        if (offset >= position) {
+            partition.requireNoGap(transaction, position, first);
+            outputs.addAll(apply(transaction));
+        } else if (outputs.stream().noneMatch(stored -> stored.offset() == offset)) {
+            throw partition.alreadyCommitted(transaction, position, offset);
+        }
+        return outputs;
     }
 
     private void close(DatabaseTransaction<K, V> transaction) {

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicIdPartition;
@@ -36,7 +37,10 @@ final class DatabasePartition {
     /** The {@link BufferedRecord#number} of the record that follows the last finished record. */
     private long nextNumber;
 
+    private SearchedRange searched = new SearchedRange(0, 0, false);
     private long deleted = -1;
+
+    private record SearchedRange(long from, long to, boolean hasRecords) {}
 
     DatabasePartition(Lane lane, PartitionQueue queue) {
         Uuid topicId = queue.topicId;
@@ -95,20 +99,41 @@ final class DatabasePartition {
         next = record.input.offset() + 1;
     }
 
+    /** {@return whether {@link #requireNoGap} needs a call of {@link #search} first} */
+    boolean needsSearch(long position, BufferedRecord record) {
+        return mayHaveGap(position, record) && !(searched.from() == position && searched.to() == record.input.offset());
+    }
+
+    private boolean mayHaveGap(long position, BufferedRecord record) {
+        boolean followsLastApplied = position == next && record.number == nextNumber;
+        return position < record.input.offset() && !followsLastApplied;
+    }
+
+    /**
+     * Searches Kafka for records between the position and this record. That can take long, so the caller must not have
+     * an open database transaction. Returns without a result if the lane gives up the partition.
+     */
+    void search(long position, BufferedRecord record) {
+        long offset = record.input.offset();
+        try {
+            boolean found = RecordSearch.contains(
+                    lane.settings.consumerProperties,
+                    queue.partition,
+                    position,
+                    offset,
+                    Timeouts.forQueries(lane.settings.producer.properties()),
+                    () -> queue.leaving,
+                    any -> true);
+            searched = new SearchedRange(position, offset, found);
+        } catch (CancellationException e) {
+            // The next owner of the partition repeats the search.
+        }
+    }
+
     /** Checks that the database has applied all records before this one. Markers and aborted records do not count. */
     void requireNoGap(DatabaseTransaction<?, ?> transaction, long position, BufferedRecord record) {
         long offset = record.input.offset();
-        boolean followsLastApplied = position == next && record.number == nextNumber;
-        if (position != offset
-                && !followsLastApplied
-                && RecordSearch.contains(
-                        lane.settings.consumerProperties,
-                        queue.partition,
-                        position,
-                        offset,
-                        Timeouts.forQueries(
-                                lane.settings.producer(lane.number, 0).properties()),
-                        any -> true)) {
+        if (mayHaveGap(position, record) && searched.hasRecords()) {
             String interceptor = lane.settings.consumerProperties.containsKey(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG)
                     ? ". A consumer interceptor that drops records also causes this error. In that case, first move its filter into the transform"
                     : "";

@@ -483,4 +483,36 @@ class OnH2Test extends DatabaseContract {
             Objects.requireNonNull(properties.get("reporter.target"), "reporter.target");
         }
     }
+
+    /** The processor reads the offsets between the position in the database and its first record. */
+    @Test
+    void aSlowSearchForSkippedRecordsHoldsNoConnectionAndEndsAtTheStop(ReferenceCluster kafka) throws Exception {
+        shop.order("a");
+        Processor first = shop.start(shop::pay);
+        shop.assertPaid("a");
+        first.close();
+        shop.order("b", "c");
+        shop.resetOffset(3);
+        AtomicReference<FaultRule> fetches = new AtomicReference<>();
+        DataSource observed = ObservedDataSource.of(shop.pool, step -> {
+            if (fetches.get() == null && Thread.currentThread().getName().startsWith("kafka-txn-transform")) {
+                fetches.set(kafka.faults()
+                        .on(ApiKey.FETCH)
+                        .fromClients()
+                        .everyTime()
+                        .hold());
+            }
+        });
+
+        Processor second = shop.start(
+                shop.processor(shop.database(observed), shop::pay).producerProperty("max.block.ms", 600_000));
+        // One of the requests comes from the consumer of the lane.
+        Shop.await(() -> fetches.get() != null && fetches.get().hits() > 1);
+
+        Shop.await(() -> shop.pool.getHikariPoolMXBean().getActiveConnections() == 0);
+        try (CapturedLog log = new CapturedLog()) {
+            second.close();
+            assertThat(log.lines("still run")).noneMatch(line -> line.contains(shop.name));
+        }
+    }
 }

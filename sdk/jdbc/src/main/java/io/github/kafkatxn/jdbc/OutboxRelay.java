@@ -190,7 +190,7 @@ final class OutboxRelay {
             tables.heartbeat();
             OutboxBatch previous = row.batch();
             if (previous != null) {
-                tables.endBatch(previous, positions.contains(previous, end));
+                tables.endBatch(previous, positions.contains(previous, end, () -> closeTimeoutFailure != null));
             }
             sendUntilClosed(created, end);
         }

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.Config;
@@ -114,13 +115,14 @@ record PositionTopic(String name, Map<String, Object> client) {
      * {@return whether the transaction of the batch is committed} It must have ended before the call of
      * {@link #prepare}.
      */
-    boolean contains(OutboxBatch batch, long end) {
+    boolean contains(OutboxBatch batch, long end, BooleanSupplier cancelled) {
         return RecordSearch.contains(
                 client,
                 partition(),
                 batch.offset(),
                 end,
                 Timeouts.forQueries(client),
+                cancelled,
                 record -> Arrays.equals(record.value(), Utils.utf8(batch.id())));
     }
 

@@ -3,6 +3,8 @@ package io.github.kafkatxn.internal.client;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -26,9 +28,11 @@ public final class RecordSearch {
      * @param from the first offset; the search starts later if retention has deleted it
      * @param to the offset after the range
      * @param timeout how long the search may take
+     * @param cancelled ends the search when it becomes true
      * @param wanted selects the record
      * @return whether a record matches
      * @throws TimeoutException if the search takes longer than the timeout
+     * @throws CancellationException if the search was cancelled
      */
     public static boolean contains(
             Map<String, Object> client,
@@ -36,9 +40,11 @@ public final class RecordSearch {
             long from,
             long to,
             Duration timeout,
+            BooleanSupplier cancelled,
             Predicate<ConsumerRecord<byte[], byte[]>> wanted) {
         Map<String, Object> properties = Bootstrap.connectionProperties(client);
         properties.remove(ConsumerConfig.CLIENT_ID_CONFIG);
+        properties.put(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, (int) timeout.toMillis());
         properties.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
         properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
         properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
@@ -50,6 +56,9 @@ public final class RecordSearch {
             consumer.seek(partition, from);
             long start = System.nanoTime();
             while (consumer.position(partition, timeout) < to) {
+                if (cancelled.getAsBoolean()) {
+                    throw new CancellationException("the search in " + partition + " was cancelled");
+                }
                 if (System.nanoTime() - start > timeout.toNanos()) {
                     throw new TimeoutException(
                             "could not read " + partition + " up to offset " + to + " within " + timeout.toMillis()
