@@ -96,7 +96,7 @@ final class DatabaseBatch<K, V> {
             if (outputs != null) {
                 return finish(partition, outputs);
             }
-            partition.search(position, first);
+            partition.search(worker, position, first);
         }
         return 0;
     }

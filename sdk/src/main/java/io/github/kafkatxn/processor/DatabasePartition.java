@@ -110,20 +110,20 @@ final class DatabasePartition {
     }
 
     /**
-     * Searches Kafka for records between the position and this record. That can take long, so the caller must not have
-     * an open database transaction. Returns without a result if the lane gives up the partition.
+     * Searches Kafka for records between the position in the database and this record. That can take long, so the
+     * caller must not have an open database transaction. Returns without a result if the lane gives up the partition.
      */
-    void search(long position, BufferedRecord record) {
+    void search(TransformWorker worker, long position, BufferedRecord record) {
         long offset = record.input.offset();
         try {
-            boolean found = RecordSearch.contains(
+            boolean found = worker.awaitBroker(() -> RecordSearch.contains(
                     lane.settings.consumerProperties,
                     queue.partition,
                     position,
                     offset,
                     Timeouts.forQueries(lane.settings.producer.properties()),
                     () -> queue.leaving,
-                    any -> true);
+                    any -> true));
             searched = new SearchedRange(position, offset, found);
         } catch (CancellationException e) {
             // The next owner of the partition repeats the search.

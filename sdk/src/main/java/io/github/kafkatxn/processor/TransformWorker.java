@@ -123,6 +123,7 @@ final class TransformWorker {
         BufferedRecord first = records.get(0);
         if (first.queue.route.databaseTransform() != null) {
             first.startedAt = System.nanoTime();
+            waitedForBroker = 0;
             current = first;
             new DatabaseBatch<>(lane, this, first.queue.route, records).run();
             // A callback of the database transaction may have left the interrupt flag set.

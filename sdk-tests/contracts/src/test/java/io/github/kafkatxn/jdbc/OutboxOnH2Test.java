@@ -621,4 +621,26 @@ class OutboxOnH2Test {
             shop.awaitEmpty("outbox");
         }
     }
+
+    @Test
+    void theRelayRepeatsALostQueryAfterTheRequestTimeout(ReferenceCluster kafka) throws Exception {
+        try (Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
+                .property("max.block.ms", 600_000)
+                .property("request.timeout.ms", 2_000)
+                .start()) {
+            shop.send(outbox, List.of("a"));
+            shop.awaitEmpty("outbox");
+            // After this failure, the relay describes its topic and searches it.
+            kafka.faults().on(ApiKey.END_TXN).once().answerWith(Errors.UNKNOWN_SERVER_ERROR);
+            FaultRule describe =
+                    kafka.faults().on(ApiKey.DESCRIBE_CONFIGS).once().dropBeforeHandling();
+            FaultRule fetch =
+                    kafka.faults().on(ApiKey.FETCH).fromClients().once().dropBeforeHandling();
+
+            shop.send(outbox, List.of("b"));
+
+            shop.awaitEmpty("outbox");
+            assertThat(List.of(describe.hits(), fetch.hits())).containsExactly(1, 1);
+        }
+    }
 }

@@ -41,7 +41,9 @@ record PositionTopic(String name, Map<String, Object> client) {
     long prepare() throws InterruptedException {
         Map<String, Object> properties = Bootstrap.connectionProperties(client);
         int timeout = (int) Timeouts.forQueries(client).toMillis();
-        properties.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, timeout);
+        // A shorter request timeout lets the client repeat a request, or try another broker.
+        long request = Timeouts.millis(client, AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG);
+        properties.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, (int) Math.min(request, timeout));
         properties.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, timeout);
         Admin admin = Bootstrap.create(properties, () -> Admin.create(properties));
         try {

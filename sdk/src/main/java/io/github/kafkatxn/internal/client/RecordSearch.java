@@ -28,7 +28,7 @@ public final class RecordSearch {
      * @param from the first offset; the search starts later if retention has deleted it
      * @param to the offset after the range
      * @param timeout how long the search may take
-     * @param cancelled ends the search when it becomes true
+     * @param cancelled returns true if the search must end
      * @param wanted selects the record
      * @return whether a record matches
      * @throws TimeoutException if the search takes longer than the timeout
@@ -44,7 +44,6 @@ public final class RecordSearch {
             Predicate<ConsumerRecord<byte[], byte[]>> wanted) {
         Map<String, Object> properties = Bootstrap.connectionProperties(client);
         properties.remove(ConsumerConfig.CLIENT_ID_CONFIG);
-        properties.put(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, (int) timeout.toMillis());
         properties.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
         properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
         properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
@@ -55,14 +54,14 @@ public final class RecordSearch {
             consumer.assign(Set.of(partition));
             consumer.seek(partition, from);
             long start = System.nanoTime();
-            while (consumer.position(partition, timeout) < to) {
+            while (!hasReached(consumer, partition, to)) {
                 if (cancelled.getAsBoolean()) {
                     throw new CancellationException("the search in " + partition + " was cancelled");
                 }
                 if (System.nanoTime() - start > timeout.toNanos()) {
                     throw new TimeoutException(
                             "could not read " + partition + " up to offset " + to + " within " + timeout.toMillis()
-                                    + " ms. If the brokers are slow, increase max.block.ms of the producer");
+                                    + " ms. If the brokers are slow, see \"Slow brokers\" in the guide settings.md");
                 }
                 for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL)) {
                     if (record.offset() < to && wanted.test(record)) {
@@ -73,6 +72,15 @@ public final class RecordSearch {
             return false;
         } finally {
             consumer.close(CloseOptions.timeout(Duration.ZERO));
+        }
+    }
+
+    private static boolean hasReached(KafkaConsumer<?, ?> consumer, TopicPartition partition, long offset) {
+        try {
+            return consumer.position(partition, POLL) >= offset;
+        } catch (TimeoutException e) {
+            // Retention has deleted the first offset, and the consumer is still asking for the new one.
+            return false;
         }
     }
 }
