@@ -173,7 +173,7 @@ final class FailureBackoff {
                             ? "only offsets"
                             : batch.records.size() + " input record" + (batch.records.size() == 1 ? "" : "s"),
                     batch.topics.isEmpty() ? "" : " and outputs for " + batch.topics,
-                    (unknown ? "may be committed; " : "was not committed; ") + next,
+                    (unknown ? "may have been committed; " : "was not committed; ") + next,
                     error.description());
         }
         lane.notifyListeners(listener -> listener.onTransactionRetry(lane.number, error, batch.records.size()));

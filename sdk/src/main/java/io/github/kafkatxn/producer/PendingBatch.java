@@ -220,7 +220,7 @@ final class PendingBatch {
                 Map.of(),
                 true,
                 false,
-                "The records may be committed: the result of the commit is unknown (" + describe(why) + ").",
+                "The records may have been committed: the result of the commit is unknown (" + describe(why) + ").",
                 "when the brokers are available, wait for transaction.timeout.ms plus 10 s,"
                         + " and look for the records with read_committed before you send them again"
                         + " (see the guide producer.md)."));

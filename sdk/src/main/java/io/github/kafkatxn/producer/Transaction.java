@@ -261,8 +261,8 @@ public final class Transaction<K, V> {
      * set again on return.
      *
      * @return success if the coordinator has committed the transaction. A failure with {@code RETRY_CALL} and
-     *     {@code inDoubt} means that the response did not arrive in time, so the transaction may be committed. To find
-     *     out, repeat this call. If the transaction contains offsets, you can instead call
+     *     {@code inDoubt} means that the response did not arrive in time, so the transaction may have been committed.
+     *     To find out, repeat this call. If the transaction contains offsets, you can instead call
      *     {@link TransactionalProducer#recreate()} and read the committed offsets. Every other failure is the first
      *     failure of the transaction, or the error of the coordinator. It can be {@code inDoubt} too, with
      *     {@code RECREATE} or {@code STOP}

@@ -23,7 +23,7 @@ public interface TransactionListener {
         ABORTED,
         /**
          * The producer can no longer be used. The next producer with this transactional id ends the transaction.
-         * <strong>If this producer has sent a commit, the transaction may be committed.</strong>
+         * <strong>If this producer has sent a commit, the transaction may have been committed.</strong>
          */
         ABANDONED
     }

@@ -15,7 +15,8 @@ final class UsageErrors {
     private UsageErrors() {}
 
     /**
-     * Another thread has closed the producer during a call. If the call was a commit, the transaction may be committed.
+     * Another thread has closed the producer during a call. If the call was a commit, the transaction may have been
+     * committed.
      */
     static TxnError closedMeanwhile(Operation operation, Throwable failure, boolean inDoubt) {
         String description = operation + " failed: another thread has closed the producer.";

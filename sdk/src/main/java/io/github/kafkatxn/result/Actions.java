@@ -82,7 +82,7 @@ final class Actions {
             case FENCED, INVALID_PRODUCER_ID, COMMIT_PENDING -> RECREATE;
             case ILLEGAL_CALL -> illegalCall(condition);
             // KafkaProducer reports success if the coordinator answers the abort with UNKNOWN_PRODUCER_ID too, although
-            // the transaction may be committed.
+            // the transaction may have been committed.
             case OUT_OF_ORDER_SEQUENCE,
                     OLD_PRODUCER_EPOCH,
                     INVALID_TXN_STATE,

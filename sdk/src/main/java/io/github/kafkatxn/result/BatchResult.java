@@ -29,7 +29,7 @@ public sealed interface BatchResult {
     record NotCommitted(TxnError error) implements BatchResult {}
 
     /**
-     * The batch may be committed. The response to the commit is missing, or has an error that does not show the
+     * The batch may have been committed. The response to the commit is missing, or has an error that does not show the
      * outcome.
      *
      * @param error the reason; its action is always {@code STOP}. If you send the batch again, consumers may see it

@@ -24,7 +24,7 @@ final class ErrorText {
             Causes.missingFrom(text, cause).forEach(inner -> sentence(text.append(" Caused by "), inner));
         }
         if (inDoubt) {
-            text.append(" The transaction may be committed.");
+            text.append(" The transaction may have been committed.");
         }
         if (action == Action.RECREATE && cause instanceof ProducerFencedException) {
             text.append(

@@ -211,7 +211,7 @@ class FailureCauseTest extends ProcessorContract {
                     .asString()
                     .contains("Next: change the permissions")
                     .endsWith("before trying again.")
-                    .doesNotContain("may be committed", "seek");
+                    .doesNotContain("may have been committed", "seek");
         } finally {
             denied.remove();
         }
@@ -238,7 +238,7 @@ class FailureCauseTest extends ProcessorContract {
 
             eventually("the warning")
                     .until(() -> !log.lines("a transaction with").isEmpty());
-            assertThat(log.lines("a transaction with").get(0)).contains("may be committed; the next owners");
+            assertThat(log.lines("a transaction with").get(0)).contains("may have been committed; the next owners");
         } finally {
             lost.remove();
         }

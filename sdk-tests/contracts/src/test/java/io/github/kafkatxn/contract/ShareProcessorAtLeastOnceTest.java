@@ -81,7 +81,7 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
             eventually("a report of possible duplicates")
                     .until(() -> !events.possibleDuplicates().isEmpty());
             eventually("the warning")
-                    .until(() -> !log.lines("may be committed; sending its outputs again")
+                    .until(() -> !log.lines("may have been committed; sending its outputs again")
                             .isEmpty());
         }
         assertEachAtLeastOnce(topics);

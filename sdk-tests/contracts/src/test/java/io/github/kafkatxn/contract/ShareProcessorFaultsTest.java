@@ -84,7 +84,7 @@ class ShareProcessorFaultsTest extends ShareFaults {
             startWithACommitInDoubt(topics, false, topics.copy());
 
             eventually("the warning")
-                    .until(() -> !log.lines("may be committed; the group can deliver its records again")
+                    .until(() -> !log.lines("may have been committed; the group can deliver its records again")
                             .isEmpty());
         }
         assertAllDone(topics);
@@ -107,7 +107,7 @@ class ShareProcessorFaultsTest extends ShareFaults {
         if (committed) {
             // If the processor tried these records again, their outputs could exist twice.
             assertThat(transformed)
-                    .as("attempts for records that may be committed")
+                    .as("attempts for records that may have been committed")
                     .containsEntry(0L, 1)
                     .containsEntry(9L, 1);
         }

@@ -30,7 +30,7 @@ final class OutboxTables {
      * @param transactionalId the transactional id of all relays
      * @param free whether no other relay is active
      * @param heartbeat grows with every change of the row
-     * @param batch the batch that may be committed in Kafka, but is not deleted yet
+     * @param batch the batch that may have been committed in Kafka, but is not deleted yet
      */
     record RelayRow(
             String transactionalId,

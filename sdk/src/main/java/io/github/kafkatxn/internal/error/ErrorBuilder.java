@@ -6,7 +6,7 @@ import org.apache.kafka.common.TopicPartition;
 
 /** Builds a changed copy of an error, for callers that know more than the classifier. Not thread-safe. */
 public final class ErrorBuilder {
-    private static final String DOUBT = "The transaction may be committed.";
+    private static final String DOUBT = "The transaction may have been committed.";
 
     private final TxnError original;
     private Throwable cause;
@@ -46,7 +46,7 @@ public final class ErrorBuilder {
         return this;
     }
 
-    /** Sets whether the transaction may be committed, and adds or removes the sentence that says so. */
+    /** Sets whether the transaction may have been committed, and adds or removes the sentence that says so. */
     public ErrorBuilder inDoubt(boolean inDoubt) {
         this.inDoubt = inDoubt;
         description = description.replace(" " + DOUBT, "");
