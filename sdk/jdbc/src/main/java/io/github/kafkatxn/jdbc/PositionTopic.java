@@ -42,8 +42,10 @@ record PositionTopic(String name, Map<String, Object> client) {
         Map<String, Object> properties = Bootstrap.connectionProperties(client);
         int timeout = (int) Timeouts.forQueries(client).toMillis();
         // A shorter request timeout lets the client repeat a request, or try another broker.
-        long request = Timeouts.millis(client, AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG);
-        properties.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, (int) Math.min(request, timeout));
+        int request = (int) Math.min(timeout, Timeouts.millis(client, AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG));
+        properties.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, request);
+        // The client notices an expired request only when its thread wakes up, for example to refresh the metadata.
+        properties.put(AdminClientConfig.METADATA_MAX_AGE_CONFIG, request);
         properties.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, timeout);
         Admin admin = Bootstrap.create(properties, () -> Admin.create(properties));
         try {
