@@ -13,6 +13,7 @@ import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.RetriableException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
@@ -32,8 +33,7 @@ final class BrokerHealth implements HealthIndicator, AutoCloseable {
     BrokerHealth(ClientProperties clients, @Nullable ClassLoader classLoader) {
         this.classLoader = classLoader;
         properties = Bootstrap.connectionProperties(clients.producer("health"));
-        properties.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, TIMEOUT_MILLIS);
-        // If one broker does not answer, the client has time to ask another one.
+        properties.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, TIMEOUT_MILLIS / 2);
         properties.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, TIMEOUT_MILLIS / 2);
         Timeouts.addLoginTimeouts(properties);
     }
@@ -45,7 +45,7 @@ final class BrokerHealth implements HealthIndicator, AutoCloseable {
                         "bootstrapServers", String.valueOf(properties.get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG)));
         try {
             Admin client = admin().get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-            health.withDetail("brokers", client.describeCluster().nodes().get().size());
+            health.withDetail("brokers", countBrokers(client));
         } catch (ExecutionException | KafkaException e) {
             health.down().withDetail("error", describe(e));
         } catch (TimeoutException e) {
@@ -59,6 +59,18 @@ final class BrokerHealth implements HealthIndicator, AutoCloseable {
             health.unknown();
         }
         return health.build();
+    }
+
+    /** Makes two attempts, because the client does not ask another broker before its call has timed out. */
+    private static int countBrokers(Admin client) throws InterruptedException, ExecutionException {
+        try {
+            return client.describeCluster().nodes().get().size();
+        } catch (ExecutionException e) {
+            if (!(e.getCause() instanceof RetriableException)) {
+                throw e;
+            }
+            return client.describeCluster().nodes().get().size();
+        }
     }
 
     /**

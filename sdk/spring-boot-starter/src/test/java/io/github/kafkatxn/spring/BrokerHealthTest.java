@@ -7,6 +7,8 @@ import static io.github.kafkatxn.spring.TestApplications.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import java.util.Map;
 import java.util.Set;
@@ -62,6 +64,21 @@ class BrokerHealthTest {
                     assertThat(withoutBrokers.getDetails()).containsKeys("error", "bootstrapServers");
                     eventually().until(() -> health(context, "kafkaTxnBrokers").getStatus(), Status.UP::equals);
                 });
+    }
+
+    @Test
+    @WithKafka
+    void healthStaysUpIfOneRequestIsLost(ReferenceCluster kafka) {
+        application(kafka, PAY)
+                .withPropertyValues("kafka-txn.processors.payments.auto-startup=false")
+                // On a busy machine, the second request of a check can be too slow.
+                .run(context -> eventually().until(() -> {
+                    FaultRule lost =
+                            kafka.faults().on(ApiKey.DESCRIBE_CLUSTER).once().dropBeforeHandling();
+                    Status status = health(context, "kafkaTxnBrokers").getStatus();
+                    lost.remove();
+                    return lost.hits() == 1 && status.equals(Status.UP);
+                }));
     }
 
     @Test
