@@ -411,8 +411,8 @@ final class ShareInput implements Input {
                 .toList();
         if (!last.isEmpty()) {
             LOG.error(
-                    "{}: the dead letters of {} may not be committed, and this member no longer processes these records."
-                            + " If they have reached share.delivery.count.limit, the broker drops them. If their dead letters"
+                    "{}: the dead letters of {} may be missing, and this member no longer processes these records."
+                            + " If the records have reached share.delivery.count.limit, the broker drops them. If their dead letters"
                             + " do not appear, write the records again, to a topic that only this group reads",
                     lane,
                     last);

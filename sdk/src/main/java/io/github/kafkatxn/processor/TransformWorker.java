@@ -82,7 +82,7 @@ final class TransformWorker {
     /** The record that is being transformed, until its outputs are ready to be sent. */
     private volatile @Nullable BufferedRecord current;
 
-    /** How long the present attempt has waited for answers about its output topics, in nanoseconds. */
+    /** How long the present attempt has waited in {@link #awaitBroker}, in nanoseconds. */
     private volatile long waitedForBroker;
 
     private volatile boolean waitsForBroker;

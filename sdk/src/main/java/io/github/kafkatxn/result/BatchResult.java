@@ -29,8 +29,8 @@ public sealed interface BatchResult {
     record NotCommitted(TxnError error) implements BatchResult {}
 
     /**
-     * The batch may have been committed. The response to the commit is missing, or has an error that does not show the
-     * outcome.
+     * The batch may have been committed, or its commit may still be running. The response to the commit is missing, or
+     * has an error that does not show the outcome.
      *
      * @param error the reason; its action is always {@code STOP}. If you send the batch again, consumers may see it
      *     twice. When the brokers are available again, wait for the transaction timeout plus 10 s. Then look for its

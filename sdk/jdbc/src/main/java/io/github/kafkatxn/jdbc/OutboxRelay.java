@@ -110,8 +110,8 @@ final class OutboxRelay {
             }
         } catch (ReplacedException e) {
             failed(new KafkaException("This relay is no longer the active one. Probably it made no progress, and"
-                    + " another instance has taken over. If this happens repeatedly, increase takeoverAfter="
-                    + takeoverAfter));
+                    + " another instance has taken over. If this happens repeatedly, increase takeoverAfter (now "
+                    + takeoverAfter + ")"));
         } catch (SQLException e) {
             failed(database.failure("use the outbox", e));
         } catch (Throwable e) {

@@ -48,7 +48,8 @@ public final class Timeouts {
     }
 
     /**
-     * {@return how long a query of a relay or a search for a record may take: {@code max.block.ms}, but at least 10 s}
+     * {@return how long an admin request of the outbox relay or a search for a record may take: {@code max.block.ms},
+     * but at least 10 s}
      *
      * @param producer the properties of the producer, after {@link ConfigVariables#resolve}
      */
