@@ -24,9 +24,6 @@ final class FailureBackoff {
     private static final long FIRST_MILLIS = 20;
     private static final long LONGEST_MILLIS = 2_000;
 
-    /** No call takes this long, so failures further apart belong to separate outages. */
-    private static final Duration UNRELATED = Duration.ofMinutes(10);
-
     private static final Duration WRONG_TYPE_INTERVAL = Duration.ofSeconds(15);
 
     private final Lane lane;
@@ -183,13 +180,18 @@ final class FailureBackoff {
     /** {@return how long to wait before the next attempt; longer after each failure in a row} */
     private synchronized Duration next() {
         long now = System.nanoTime();
-        if (failures == 0 || now - lastFailure > UNRELATED.toNanos()) {
+        if (failures == 0 || now - lastFailure > unrelatedAfter().toNanos()) {
             failures = 0;
             firstFailure = now;
         }
         lastFailure = now;
         long millis = Math.min(LONGEST_MILLIS, FIRST_MILLIS << Math.min(failures++, 10));
         return Duration.ofMillis(ThreadLocalRandom.current().nextLong(millis / 2, millis + 1));
+    }
+
+    /** {@return a time that no attempt needs} Failures further apart belong to separate outages. */
+    private Duration unrelatedAfter() {
+        return Duration.ofMinutes(10).plus(lane.settings.producer.callTimeout().multipliedBy(10));
     }
 
     /** {@return the time since the first of the failures in a row, without idle time} */
