@@ -19,8 +19,9 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
 /**
- * DOWN while no broker of {@code spring.kafka.*} answers. An idle processor does not notice this. Thread-safe; a check
- * waits at most 3 seconds for the creation of its client, and 3 seconds for the brokers.
+ * DOWN while two requests to the brokers of {@code spring.kafka.*} get no response. An idle processor does not notice
+ * unavailable brokers. Thread-safe; a check waits at most 3 seconds for the creation of its client, and 3 seconds for
+ * the brokers.
  */
 final class BrokerHealth implements HealthIndicator, AutoCloseable {
     private static final int TIMEOUT_MILLIS = 3_000;
@@ -61,7 +62,7 @@ final class BrokerHealth implements HealthIndicator, AutoCloseable {
         return health.build();
     }
 
-    /** Makes two attempts, because the client does not ask another broker before its call has timed out. */
+    /** Makes two attempts, because the client does not repeat an unanswered request before its call has timed out. */
     private static int countBrokers(Admin client) throws InterruptedException, ExecutionException {
         try {
             return client.describeCluster().nodes().get().size();
