@@ -302,7 +302,7 @@ final class ShareInput implements Input {
                     consumer.acknowledge(record.input, AcknowledgeType.RENEW);
                 }
             }
-            sendAcknowledgements().ifPresent(this::renewalFailed);
+            sendAcknowledgements(before.values()).ifPresent(this::renewalFailed);
             for (ConsumerRecord<byte[], byte[]> record : consumer.poll(SHORT_TIMEOUT)) {
                 BufferedRecord known = before.get(RecordId.of(record));
                 // The client returns the same object for a renewed lock. Another object with this offset is a new
@@ -338,7 +338,7 @@ final class ShareInput implements Input {
         BufferedRecord record =
                 acquired.values().stream().reduce((first, last) -> last).orElseThrow();
         consumer.acknowledge(record.input, AcknowledgeType.RENEW);
-        Optional<TxnError> error = sendAcknowledgements();
+        Optional<TxnError> error = sendAcknowledgements(List.of(record));
         canRenew = error.filter(refused -> refused.cause() instanceof UnsupportedVersionException)
                 .isEmpty();
         renewalTested = true;
@@ -385,7 +385,7 @@ final class ShareInput implements Input {
         drop(records);
         if (!inFlight.isEmpty()) {
             inFlight.forEach(record -> consumer.acknowledge(record.input, AcknowledgeType.RELEASE));
-            sendAcknowledgements();
+            sendAcknowledgements(inFlight);
         }
     }
 
@@ -419,11 +419,17 @@ final class ShareInput implements Input {
         }
     }
 
-    /** Sends acknowledgements outside of transactions. */
-    private Optional<TxnError> sendAcknowledgements() {
+    /** Sends the acknowledgements of these records outside of transactions. */
+    private Optional<TxnError> sendAcknowledgements(Collection<BufferedRecord> records) {
         Map<TopicPartition, Throwable> refused = new HashMap<>();
-        consumer.commitSync(CALL_TIMEOUT)
-                .forEach((partition, error) -> error.ifPresent(why -> refused.put(partition.topicPartition(), why)));
+        try {
+            consumer.commitSync(CALL_TIMEOUT)
+                    .forEach(
+                            (partition, error) -> error.ifPresent(why -> refused.put(partition.topicPartition(), why)));
+        } catch (TimeoutException e) {
+            // The consumer either throws a timeout, or returns it for each partition.
+            records.forEach(record -> refused.put(record.queue.partition, e));
+        }
         return refused.values().stream()
                 .findFirst()
                 .map(first ->
@@ -492,7 +498,7 @@ final class ShareInput implements Input {
         }
         try {
             locked.forEach(record -> consumer.acknowledge(record.input, typeOf(record)));
-            TxnError error = sendAcknowledgements().orElse(null);
+            TxnError error = sendAcknowledgements(locked).orElse(null);
             if (error != null) {
                 possibleDuplicates(locked, error);
                 // The broker has probably released all records of these partitions. Each further commit would be a
