@@ -134,12 +134,7 @@ abstract class DatabaseContract {
 
     @Test
     void skippedRecordsStopTheProcessorButSkippedMarkersDoNot() throws Exception {
-        shop.order("a");
-        Processor first = shop.start(shop::pay);
-        shop.assertPaid("a");
-        first.close();
-        shop.order("b", "c");
-        shop.resetOffset(3);
+        skipTwoOrders();
         assertThat(Shop.stopMessage(shop.start(shop::pay))).contains("has lost commits", "--to-offset 1");
         shop.resetOffset(1);
         shop.start(shop::pay);
@@ -300,5 +295,15 @@ abstract class DatabaseContract {
             slow.rollback();
         }
         assertThat(shop.valuesUntil(shop.payments, "payment99")).hasSize(100);
+    }
+
+    /** Pays the order "a", and moves the offset of the group past the orders "b" and "c". */
+    void skipTwoOrders() throws Exception {
+        shop.order("a");
+        Processor first = shop.start(shop::pay);
+        shop.assertPaid("a");
+        first.close();
+        shop.order("b", "c");
+        shop.resetOffset(3);
     }
 }

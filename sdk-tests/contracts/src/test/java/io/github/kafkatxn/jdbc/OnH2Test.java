@@ -487,12 +487,7 @@ class OnH2Test extends DatabaseContract {
     /** The processor reads the offsets between the position in the database and its first record. */
     @Test
     void aSlowSearchForSkippedRecordsHoldsNoConnectionAndEndsAtTheStop(ReferenceCluster kafka) throws Exception {
-        shop.order("a");
-        Processor first = shop.start(shop::pay);
-        shop.assertPaid("a");
-        first.close();
-        shop.order("b", "c");
-        shop.resetOffset(3);
+        skipTwoOrders();
         AtomicReference<FaultRule> fetches = new AtomicReference<>();
         DataSource observed = ObservedDataSource.of(shop.pool, step -> {
             if (fetches.get() == null && Thread.currentThread().getName().startsWith("kafka-txn-transform")) {

@@ -65,10 +65,7 @@ class OutboxOnH2Test {
     /** A killed job has left its id in the table, and the next job ends before {@code takeoverAfter}. */
     @Test
     void aRelayThatClosesTakesOverFromADeadOne(ReferenceCluster kafka) throws Exception {
-        Outbox killed = shop.outbox(shop.database);
-        shop.send(killed, List.of("a"));
-        shop.awaitEmpty("outbox");
-        killed.close();
+        sendOneRowAndClose();
         shop.execute("UPDATE #relay SET owner_id = 'killed'");
         AtomicInteger steps = new AtomicInteger();
         Database observed = shop.database(ObservedDataSource.of(shop.pool, step -> steps.incrementAndGet()));
@@ -608,10 +605,7 @@ class OutboxOnH2Test {
 
     @Test
     void aLongerMaxBlockAppliesToThePositionTopicToo(ReferenceCluster kafka) throws Exception {
-        Outbox first = shop.outbox(shop.database);
-        shop.send(first, List.of("a"));
-        shop.awaitEmpty("outbox");
-        first.close();
+        sendOneRowAndClose();
         kafka.faults().on(ApiKey.DESCRIBE_CONFIGS).everyTime().delay(Duration.ofSeconds(11));
 
         try (Outbox outbox = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
@@ -641,6 +635,13 @@ class OutboxOnH2Test {
 
             shop.awaitEmpty("outbox");
             assertThat(List.of(describe.hits(), fetch.hits())).containsExactly(1, 1);
+        }
+    }
+
+    private void sendOneRowAndClose() throws Exception {
+        try (Outbox outbox = shop.outbox(shop.database)) {
+            shop.send(outbox, List.of("a"));
+            shop.awaitEmpty("outbox");
         }
     }
 }
