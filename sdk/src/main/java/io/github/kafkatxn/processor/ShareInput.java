@@ -645,10 +645,13 @@ final class ShareInput implements Input {
     @Override
     public void close(Duration timeout) {
         closed = true;
-        for (Runnable request = requests.poll(); request != null; request = requests.poll()) {
-            request.run();
+        try {
+            for (Runnable request = requests.poll(); request != null; request = requests.poll()) {
+                request.run();
+            }
+        } finally {
+            reportLastDeliveries(acquired.values());
+            consumer.close(timeout);
         }
-        reportLastDeliveries(acquired.values());
-        consumer.close(timeout);
     }
 }
