@@ -176,7 +176,7 @@ final class DatabasePartition {
                         + ", which the database still stores. If some are missing, change --to-offset in the next command to"
                         + " the first input offset whose outputs are missing. ")
                 .orElse("");
-        return new ConfigException("The group " + group + " continues " + queue + " at offset " + offset
+        return new ConfigException("For " + queue + ", the group " + group + " continues at offset " + offset
                 + ", but the database continues at offset " + position + ". " + reason
                 + ". Other partitions are probably affected too: compare their offsets with"
                 + " next_offset in the positions table before the next start. Do not move their offsets forward while"

@@ -114,8 +114,8 @@ final class TransactionInputs<K, V> {
         if (exception instanceof MissingCapabilityException) {
             // No request was sent, so the transaction stays usable.
             LOG.warn(
-                    "{}: {} share acknowledgements are not part of the transaction. If it commits, call takeBack and"
-                            + " acknowledge the records again, or they are processed twice. Reason: {}",
+                    "{}: {} share acknowledgements are not part of the transaction. If the transaction commits, call"
+                            + " takeBack of the share consumer and acknowledge the records again. Otherwise they are processed twice. Reason: {}",
                     transaction.transactionalId(),
                     acknowledgements.records(),
                     exception.getMessage());

@@ -80,16 +80,16 @@ final class ErrorText {
         text.append("abort the transaction, ");
         if (cause instanceof InvalidRecordStateException
                 || (operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS && AcknowledgementErrors.isLockLost(cause))) {
-            text.append("call takeBack, acknowledge the records with RELEASE, poll");
+            text.append("call takeBack of the share consumer, acknowledge the records with RELEASE, poll");
         } else if (operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS) {
-            text.append("call takeBack, process the same records again");
+            text.append("call takeBack of the share consumer, process the same records again");
         } else {
             text.append("seek the assigned partitions to their committed offsets")
                     .append(WITHOUT_OFFSET);
             text.append(
                     operation == Operation.SEND_OFFSETS
                             ? ""
-                            : " or, with a share consumer, process the same records again (call takeBack first if you have taken their acknowledgements)");
+                            : " or, with a share consumer, process the same records again (call its method takeBack first if you have taken their acknowledgements)");
         }
         text.append(", and continue with this producer.");
     }

@@ -60,7 +60,7 @@ class ErrorClassifierInTransactionTest {
                 row(SEND, new TimeoutException("expired"), USABLE, ABORTABLE, ABORT_AND_REPLAY)
                         .withMessage("abort the transaction, seek the assigned partitions to their committed offsets"
                                 + " (if a partition has none, seek to the first record that you have read) or, with a share"
-                                + " consumer, process the same records again (call takeBack first if you have taken"
+                                + " consumer, process the same records again (call its method takeBack first if you have taken"
                                 + " their acknowledgements), and continue with this producer."),
                 row(SEND, Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(SEND, Errors.CORRUPT_MESSAGE, USABLE, ABORTABLE, ABORT_AND_REPLAY),
@@ -171,7 +171,8 @@ class ErrorClassifierInTransactionTest {
         Operation call = SEND_SHARE_ACKNOWLEDGEMENTS;
         return Stream.of(
                 row(call, Errors.INVALID_RECORD_STATE, USABLE, ABORTABLE, ABORT_AND_REPLAY)
-                        .withMessage("abort the transaction, call takeBack, acknowledge the records with RELEASE"),
+                        .withMessage(
+                                "abort the transaction, call takeBack of the share consumer, acknowledge the records with RELEASE"),
                 row(call, Errors.STALE_MEMBER_EPOCH, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(call, Errors.UNKNOWN_MEMBER_ID, USABLE, APPLICATION_RECOVERABLE, ABORT_AND_REPLAY)
                         .withMessage("acknowledge the records with RELEASE, poll"),

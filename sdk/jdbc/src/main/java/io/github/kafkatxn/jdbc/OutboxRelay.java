@@ -109,8 +109,8 @@ final class OutboxRelay {
                 relay(row);
             }
         } catch (ReplacedException e) {
-            failed(new KafkaException("This relay is no longer the active one. Probably it made no progress, and"
-                    + " another instance has taken over. If this happens repeatedly, increase takeoverAfter (now "
+            failed(new KafkaException("This relay is no longer the active one. Another instance has taken over,"
+                    + " probably because this relay made no progress. If this happens repeatedly, increase takeoverAfter (now "
                     + takeoverAfter + ")"));
         } catch (SQLException e) {
             failed(database.failure("use the outbox", e));
