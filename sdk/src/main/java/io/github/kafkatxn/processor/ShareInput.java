@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.AcknowledgementErrors;
+import io.github.kafkatxn.internal.client.Timeouts;
 import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.result.ErrorCategory;
@@ -87,6 +88,7 @@ final class ShareInput implements Input {
     private final Lane lane;
     private final Settings settings;
     private final CommitQueue commits;
+    private final long requestTimeoutNanos;
     private final LinkedBlockingQueue<Runnable> requests = new LinkedBlockingQueue<>();
 
     /** The records that this member has acquired, but neither acknowledged nor added to a transaction. */
@@ -121,6 +123,8 @@ final class ShareInput implements Input {
         this.lane = lane;
         this.settings = lane.settings;
         this.commits = lane.commits;
+        this.requestTimeoutNanos = TimeUnit.MILLISECONDS.toNanos(
+                Timeouts.millis(settings.consumerProperties(lane.number), ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG));
         this.consumer = open();
     }
 
@@ -356,7 +360,7 @@ final class ShareInput implements Input {
 
     private void renewalFailed(TxnError error) {
         LOG.warn(
-                "{}: could not renew the locks of records of {}; the group delivers them again: {}",
+                "{}: could not renew the locks of records of {}; the group may deliver them again: {}",
                 lane,
                 error.partitions().keySet(),
                 error.cause().toString());
@@ -423,7 +427,7 @@ final class ShareInput implements Input {
     private Optional<TxnError> sendAcknowledgements(Collection<BufferedRecord> records) {
         Map<TopicPartition, Throwable> refused = new HashMap<>();
         try {
-            consumer.commitSync(CALL_TIMEOUT)
+            consumer.commitSync(acknowledgementTimeout())
                     .forEach(
                             (partition, error) -> error.ifPresent(why -> refused.put(partition.topicPartition(), why)));
         } catch (TimeoutException e) {
@@ -434,6 +438,14 @@ final class ShareInput implements Input {
                 .findFirst()
                 .map(first ->
                         ErrorBuilder.from(error(first)).partitions(refused).build());
+    }
+
+    /**
+     * {@return the request timeout, but at most the lock duration, and at least 10 s} If the lane stopped waiting
+     * earlier, it would drop records whose locks the broker has renewed.
+     */
+    private Duration acknowledgementTimeout() {
+        return Duration.ofNanos(Math.max(CALL_TIMEOUT.toNanos(), Math.min(requestTimeoutNanos, lockNanos)));
     }
 
     @Override

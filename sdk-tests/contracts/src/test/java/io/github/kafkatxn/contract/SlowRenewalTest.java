@@ -9,20 +9,34 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.Topic;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
 
-/** A broker does not respond in time when a share processor renews a lock. */
+/** A broker responds late when a share processor renews a lock or acknowledges a record. */
 @WithKafka
 class SlowRenewalTest {
     private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
     private static final Topic<String, String> OUT = Topic.of("out", Serdes::String, Serdes::String);
 
     @Test
-    void aTimeoutOfTheFirstRenewalDoesNotStopTheProcessor(ReferenceCluster kafka) {
+    void aTimeoutOfTheFirstRenewalDoesNotStopTheProcessor(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("in:1", "out:1", "dead:1");
         kafka.configureShareGroup("renewal");
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()))) {
+            var group = new ConfigResource(ConfigResource.Type.GROUP, "renewal");
+            var lock = new ConfigEntry("share.record.lock.duration.ms", "10000");
+            admin.incrementalAlterConfigs(Map.of(group, List.of(new AlterConfigOp(lock, AlterConfigOp.OpType.SET))))
+                    .all()
+                    .get();
+        }
         kafka.produce("in", null, "a");
         FaultRule renewal = kafka.faults().on(ApiKey.SHARE_ACKNOWLEDGE).once().hold();
         CountDownLatch timedOut = new CountDownLatch(1);
@@ -30,7 +44,7 @@ class SlowRenewalTest {
         try (CapturedLog log = new CapturedLog();
                 var processor = ShareProcessor.builder(kafka.bootstrapServers(), "renewal")
                         .atLeastOnce()
-                        // The call of the consumer then times out before its request.
+                        // Then commitSync times out after the lock duration, before the request does.
                         .consumerProperty("request.timeout.ms", 60_000)
                         .deadLetterTopic("dead")
                         .on(IN, (record, outputs) -> {
@@ -47,6 +61,30 @@ class SlowRenewalTest {
 
             assertThat(processor.stopReason()).isEmpty();
             eventually("the output").until(() -> !kafka.records("out").isEmpty());
+        }
+    }
+
+    @Test
+    void aLongerRequestTimeoutAppliesToAcknowledgements(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1", "dead:1");
+        kafka.configureShareGroup("slow");
+        kafka.produce("in", null, "a");
+        kafka.faults().on(ApiKey.SHARE_ACKNOWLEDGE).once().delayAnswer(Duration.ofSeconds(11));
+
+        try (CapturedLog log = new CapturedLog();
+                var processor = ShareProcessor.builder(kafka.bootstrapServers(), "slow")
+                        .atLeastOnce()
+                        .consumerProperty("request.timeout.ms", 60_000)
+                        .deadLetterTopic("dead")
+                        .on(IN, (record, outputs) -> outputs.send(OUT, null, record.value()))
+                        .build()) {
+            processor.start();
+            eventually("the first output").until(() -> kafka.records("out").size() == 1);
+            // The lane fetches this record only after it has acknowledged the first one.
+            kafka.produce("in", null, "b");
+            eventually("the second output").until(() -> kafka.records("out").size() == 2);
+
+            assertThat(log.lines("may exist twice")).isEmpty();
         }
     }
 }
