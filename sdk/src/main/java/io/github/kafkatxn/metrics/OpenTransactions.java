@@ -22,7 +22,7 @@ final class OpenTransactions {
         open.put(transactionalId, new Open(clock.monotonicTime(), false));
     }
 
-    /** {@return whether its commit was not in doubt before} */
+    /** {@return true the first time that the commit of this transaction is in doubt} */
     boolean toInDoubt(String transactionalId) {
         Open before = open.get(transactionalId);
         open.computeIfPresent(transactionalId, (id, transaction) -> new Open(transaction.sinceNanos, true));

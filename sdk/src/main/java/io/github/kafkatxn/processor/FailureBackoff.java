@@ -180,7 +180,7 @@ final class FailureBackoff {
     /** {@return how long to wait before the next attempt; longer after each failure in a row} */
     private synchronized Duration next() {
         long now = System.nanoTime();
-        if (failures == 0 || now - lastFailure > unrelatedAfter().toNanos()) {
+        if (failures == 0 || now - lastFailure > maxGapWithinOutage().toNanos()) {
             failures = 0;
             firstFailure = now;
         }
@@ -189,8 +189,8 @@ final class FailureBackoff {
         return Duration.ofMillis(ThreadLocalRandom.current().nextLong(millis / 2, millis + 1));
     }
 
-    /** {@return a time that no attempt needs} Failures further apart belong to separate outages. */
-    private Duration unrelatedAfter() {
+    /** {@return a duration that is longer than any attempt} Failures further apart belong to separate outages. */
+    private Duration maxGapWithinOutage() {
         return Duration.ofMinutes(10).plus(lane.settings.producer.callTimeout().multipliedBy(10));
     }
 

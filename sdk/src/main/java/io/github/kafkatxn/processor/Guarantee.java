@@ -2,7 +2,9 @@ package io.github.kafkatxn.processor;
 
 import java.util.Locale;
 
-/** The delivery guarantee of a processor. It depends on the features of the cluster. */
+/**
+ * The delivery guarantee of a processor. It depends on the features of the cluster. Later versions can add constants.
+ */
 public enum Guarantee {
     /**
      * The outputs of a record become visible once. Their transaction also contains the offset or the acknowledgement of

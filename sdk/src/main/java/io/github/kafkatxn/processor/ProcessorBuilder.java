@@ -117,7 +117,7 @@ public final class ProcessorBuilder<P extends Processor> {
 
     private ProcessorBuilder<P> route(TopicTransform<?, ?> route) {
         String topic = route.topic().name();
-        Settings.require(routes.put(topic, route) == null, "the topic " + topic + " already has a transform");
+        Settings.require(routes.putIfAbsent(topic, route) == null, "the topic " + topic + " already has a transform");
         return this;
     }
 

@@ -114,8 +114,9 @@ final class TransactionInputs<K, V> {
         if (exception instanceof MissingCapabilityException) {
             // No request was sent, so the transaction stays usable.
             LOG.warn(
-                    "{}: {} share acknowledgements are not part of the transaction. If the transaction commits, call"
-                            + " takeBack of the share consumer and acknowledge the records again. Otherwise they are processed twice. Reason: {}",
+                    "{}: {} share acknowledgements are not part of the transaction. If you commit the transaction,"
+                            + " call takeBack of the share consumer and acknowledge the records again, so that they are"
+                            + " not processed twice. Reason: {}",
                     transaction.transactionalId(),
                     acknowledgements.records(),
                     exception.getMessage());

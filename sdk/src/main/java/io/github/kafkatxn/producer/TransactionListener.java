@@ -15,7 +15,7 @@ import java.util.Optional;
  */
 public interface TransactionListener {
 
-    /** How a transaction ended, as far as this producer knows. */
+    /** How a transaction ended, as far as this producer knows. Later versions can add constants. */
     enum Outcome {
         /** The coordinator has committed the transaction. */
         COMMITTED,

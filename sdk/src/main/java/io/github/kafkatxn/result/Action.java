@@ -1,6 +1,6 @@
 package io.github.kafkatxn.result;
 
-/** The next step of the caller after a failure. */
+/** The next step of the caller after a failure. Later versions will not add constants. */
 public enum Action {
     /**
      * Repeat the same call. After an unanswered commit or abort, only this call, {@code recreate} and {@code close} are

@@ -89,7 +89,7 @@ final class ErrorText {
             text.append(
                     operation == Operation.SEND_OFFSETS
                             ? ""
-                            : " or, with a share consumer, process the same records again (call its method takeBack first if you have taken their acknowledgements)");
+                            : " or, with a share consumer, process the same records again (call takeBack of the share consumer first if you have taken their acknowledgements)");
         }
         text.append(", and continue with this producer.");
     }

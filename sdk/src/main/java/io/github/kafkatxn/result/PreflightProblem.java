@@ -9,7 +9,7 @@ package io.github.kafkatxn.result;
  */
 public record PreflightProblem(Severity severity, String message) {
 
-    /** The effect of a problem on the processor. */
+    /** The effect of a problem on the processor. Later versions can add constants. */
     public enum Severity {
         /** The processor will stop, unless the problem ends in time, for example because a broker creates the topic. */
         ERROR,

@@ -60,7 +60,7 @@ class ErrorClassifierInTransactionTest {
                 row(SEND, new TimeoutException("expired"), USABLE, ABORTABLE, ABORT_AND_REPLAY)
                         .withMessage("abort the transaction, seek the assigned partitions to their committed offsets"
                                 + " (if a partition has none, seek to the first record that you have read) or, with a share"
-                                + " consumer, process the same records again (call its method takeBack first if you have taken"
+                                + " consumer, process the same records again (call takeBack of the share consumer first if you have taken"
                                 + " their acknowledgements), and continue with this producer."),
                 row(SEND, Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(SEND, Errors.CORRUPT_MESSAGE, USABLE, ABORTABLE, ABORT_AND_REPLAY),
