@@ -102,6 +102,7 @@ final class ShareInput implements Input {
     /** With at-least-once: the records whose outputs are committed, and which this member must acknowledge. */
     private final LinkedBlockingQueue<BufferedRecord> unacknowledged = new LinkedBlockingQueue<>();
 
+    private final Runnable acknowledgeRequest = this::acknowledgeCommitted;
     private final WarningLimiter warnings = new WarningLimiter();
     private final Map<TransactionContents, Pending> inTransaction = new ConcurrentHashMap<>();
     private volatile TransactionalShareConsumer<byte[], byte[]> consumer;
@@ -291,7 +292,8 @@ final class ShareInput implements Input {
      */
     private void renewLocks() throws InterruptedException {
         long start = System.nanoTime();
-        BufferedRecord renewed = renewalTested ? null : testRenewal();
+        // Brokers that can limit the acquired records can also renew locks.
+        BufferedRecord renewed = limited || renewalTested ? null : testRenewal();
         if (!canRenew) {
             releaseWaitingRecords();
             return;
@@ -417,7 +419,8 @@ final class ShareInput implements Input {
             LOG.error(
                     "{}: the dead letters of {} may be missing, and this member no longer processes these records."
                             + " If the records have reached share.delivery.count.limit, the broker drops them. If their dead letters"
-                            + " do not appear, write the records again, to a topic that only this group reads",
+                            + " do not appear, write the records again, to a topic that only this group reads,"
+                            + " and add that topic with on(...)",
                     lane,
                     last);
         }
@@ -441,8 +444,9 @@ final class ShareInput implements Input {
     }
 
     /**
-     * {@return the request timeout, but at most the lock duration, and at least 10 s} If the lane stopped waiting
-     * earlier, it would drop records whose locks the broker has renewed.
+     * {@return how long the lane waits for the response to acknowledgements} That is the request timeout, but at most
+     * the lock duration, and at least 10 s. With a shorter wait, the lane would drop records whose locks the broker has
+     * renewed.
      */
     private Duration acknowledgementTimeout() {
         return Duration.ofNanos(Math.max(CALL_TIMEOUT.toNanos(), Math.min(requestTimeoutNanos, lockNanos)));
@@ -488,12 +492,15 @@ final class ShareInput implements Input {
         inTransaction.remove(batch);
         if (lane.guarantee() == Guarantee.AT_LEAST_ONCE) {
             unacknowledged.addAll(batch.records);
-            requests.add(this::acknowledgeCommitted);
+            // One request is enough. Each further one could wait for a broker, and delay the next renewal.
+            if (!requests.contains(acknowledgeRequest)) {
+                requests.add(acknowledgeRequest);
+            }
         }
         commits.remove(batch.last.keySet());
     }
 
-    /** Acknowledges the records of all committed transactions together, because a broker may need long to answer. */
+    /** Acknowledges the records of all committed transactions together, because a broker may be slow to respond. */
     private void acknowledgeCommitted() {
         List<BufferedRecord> records = new ArrayList<>();
         if (unacknowledged.drainTo(records) == 0) {

@@ -17,6 +17,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
 
@@ -29,14 +30,7 @@ class SlowRenewalTest {
     @Test
     void aTimeoutOfTheFirstRenewalDoesNotStopTheProcessor(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("in:1", "out:1", "dead:1");
-        kafka.configureShareGroup("renewal");
-        try (Admin admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()))) {
-            var group = new ConfigResource(ConfigResource.Type.GROUP, "renewal");
-            var lock = new ConfigEntry("share.record.lock.duration.ms", "10000");
-            admin.incrementalAlterConfigs(Map.of(group, List.of(new AlterConfigOp(lock, AlterConfigOp.OpType.SET))))
-                    .all()
-                    .get();
-        }
+        configureShortLocks(kafka, "renewal");
         kafka.produce("in", null, "a");
         FaultRule renewal = kafka.faults().on(ApiKey.SHARE_ACKNOWLEDGE).once().hold();
         CountDownLatch timedOut = new CountDownLatch(1);
@@ -85,6 +79,60 @@ class SlowRenewalTest {
             eventually("the second output").until(() -> kafka.records("out").size() == 2);
 
             assertThat(log.lines("may exist twice")).isEmpty();
+        }
+    }
+
+    @Test
+    void slowAcknowledgementsDoNotPreventRenewals(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("in:1", "out:1", "dead:1");
+        configureShortLocks(kafka, "busy");
+        for (int i = 0; i < 140; i++) {
+            kafka.produce("in", null, "a");
+        }
+        FaultRule singleRenewals = kafka.faults()
+                .on(ApiKey.SHARE_ACKNOWLEDGE)
+                .where(ShareAcknowledgeRequestData.class, request -> request.isRenewAck() && records(request) == 1)
+                .everyTime()
+                .observe();
+        kafka.faults().on(ApiKey.SHARE_ACKNOWLEDGE).everyTime().delay(Duration.ofSeconds(1));
+
+        try (CapturedLog log = new CapturedLog();
+                var processor = ShareProcessor.builder(kafka.bootstrapServers(), "busy")
+                        .atLeastOnce()
+                        .consumerProperty("max.poll.records", 140)
+                        .deadLetterTopic("dead")
+                        .on(IN, (record, outputs) -> {
+                            Thread.sleep(100); // All records together take longer than their locks.
+                            outputs.send(OUT, null, record.value());
+                        })
+                        .build()) {
+            processor.start();
+            eventually("the first half").until(() -> kafka.records("out").size() >= 70);
+            // A first renewal for only one record would delay the renewal of the others.
+            assertThat(singleRenewals.hits()).isZero();
+            singleRenewals.remove();
+            eventually("all outputs").until(() -> kafka.records("out").size() >= 140);
+
+            assertThat(log.lines("may exist twice")).isEmpty();
+        }
+    }
+
+    private static long records(ShareAcknowledgeRequestData request) {
+        return request.topics().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .flatMap(partition -> partition.acknowledgementBatches().stream())
+                .mapToLong(batch -> batch.lastOffset() - batch.firstOffset() + 1)
+                .sum();
+    }
+
+    private static void configureShortLocks(ReferenceCluster kafka, String groupId) throws Exception {
+        kafka.configureShareGroup(groupId);
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()))) {
+            var group = new ConfigResource(ConfigResource.Type.GROUP, groupId);
+            var lock = new ConfigEntry("share.record.lock.duration.ms", "10000");
+            admin.incrementalAlterConfigs(Map.of(group, List.of(new AlterConfigOp(lock, AlterConfigOp.OpType.SET))))
+                    .all()
+                    .get();
         }
     }
 }
