@@ -72,7 +72,7 @@ final class TopicRecords {
             } catch (InvalidTopicException e) {
                 throw new IllegalArgumentException("topic \"" + name + "\": " + e.getMessage(), e);
             }
-            partitions.put(name, Integer.parseInt(count));
+            partitions.merge(name, Integer.parseInt(count), Math::max);
         }
         controller.call(decide -> {
             partitions.forEach((name, count) -> create(decide, name, count));
