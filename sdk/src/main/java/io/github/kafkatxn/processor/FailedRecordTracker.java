@@ -389,7 +389,10 @@ final class FailedRecordTracker {
                 true);
     }
 
-    /** {@return whether the wait for a missing topic begins now} The wait for an earlier topic must have succeeded. */
+    /**
+     * {@return whether the wait for a missing topic begins now} After another topic was missing, it begins only if that
+     * topic exists.
+     */
     private boolean isNewWait(@Nullable String earlier, String topic) {
         return earlier == null || (!earlier.equals(topic) && lane.outputTopics.exists(earlier));
     }

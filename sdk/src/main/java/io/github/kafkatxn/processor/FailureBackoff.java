@@ -189,7 +189,7 @@ final class FailureBackoff {
         return Duration.ofMillis(ThreadLocalRandom.current().nextLong(millis / 2, millis + 1));
     }
 
-    /** {@return a duration that is longer than any attempt} Failures further apart belong to separate outages. */
+    /** {@return a duration that is longer than any attempt takes} Failures further apart belong to separate outages. */
     private Duration maxGapWithinOutage() {
         return Duration.ofMinutes(10).plus(lane.settings.producer.callTimeout().multipliedBy(10));
     }

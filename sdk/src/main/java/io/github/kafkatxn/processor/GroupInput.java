@@ -113,7 +113,9 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
                 () -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
         lane.clientCreated(String.valueOf(properties.get(ConsumerConfig.CLIENT_ID_CONFIG)), opened::metrics);
         opened.subscribe(settings.routes.keySet(), this);
-        LOG.info("{}: joining the group. After a crash of a member, this can take as long as session.timeout.ms", lane);
+        LOG.info(
+                "{}: joining the group. After a crash of a member, this can take as long as session.timeout.ms (45 s by default)",
+                lane);
         return opened;
     }
 

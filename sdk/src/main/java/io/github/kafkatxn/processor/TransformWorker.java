@@ -151,7 +151,7 @@ final class TransformWorker {
                 failures.outageWaitEnded(record);
                 transforms.finished(record);
             } else if (!transform(record.queue.route, record, null, now)) {
-                // The others may have to wait for it.
+                // The later records may have to wait for the failed one.
                 transforms.putBack(records.subList(i + 1, records.size()));
                 return;
             }
@@ -232,7 +232,8 @@ final class TransformWorker {
             late.addSuppressed(thrown == null ? new InterruptedException() : thrown);
             thrown = late;
         } else if (interrupted && thrown == null && lane.settings.threadFactory != null && !last.wasInterrupted) {
-            // The owner of the factory may have interrupted the transform, which has then omitted some outputs.
+            // The application that provides the threadFactory may have interrupted the transform, which has then
+            // omitted some outputs.
             thrown = new InterruptedException("the transform has returned with the interrupt flag set");
         }
         if (thrown == null && end != State.NOT_NEEDED && lane.topicLimits.needsCheck(last)) {
@@ -284,7 +285,7 @@ final class TransformWorker {
         last.batch = batch;
         commits.transformed(last);
         if (batch != null) {
-            // The last one first: once the first one is transformed, all of them can be sent.
+            // Mark the first record last: from then on, the producer can send the outputs of the whole batch.
             for (int i = batch.size() - 2; i >= 0; i--) {
                 batch.get(i).continued = true;
                 commits.transformed(batch.get(i));

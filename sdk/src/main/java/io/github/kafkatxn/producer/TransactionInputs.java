@@ -115,7 +115,7 @@ final class TransactionInputs<K, V> {
             // No request was sent, so the transaction stays usable.
             LOG.warn(
                     "{}: {} share acknowledgements are not part of the transaction. If you commit the transaction,"
-                            + " call takeBack of the share consumer and acknowledge the records again, so that they are"
+                            + " afterwards call takeBack of the share consumer and acknowledge the records again, so that they are"
                             + " not processed twice. Reason: {}",
                     transaction.transactionalId(),
                     acknowledgements.records(),

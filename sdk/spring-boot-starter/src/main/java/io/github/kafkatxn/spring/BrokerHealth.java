@@ -19,9 +19,9 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
 /**
- * DOWN while two requests to the brokers of {@code spring.kafka.*} get no response, or the client cannot be created or
- * cannot log in. An idle processor does not notice unavailable brokers. Thread-safe; a check waits at most 3 seconds
- * for the creation of its client, and 3 seconds for the brokers.
+ * DOWN while two requests to the brokers of {@code spring.kafka.*} get no response, or the admin client cannot be
+ * created or cannot log in. An idle processor does not notice unavailable brokers. Thread-safe; a check waits at most 3
+ * seconds for the creation of its client, and 3 seconds for the brokers.
  */
 final class BrokerHealth implements HealthIndicator, AutoCloseable {
     private static final int TIMEOUT_MILLIS = 3_000;
