@@ -34,6 +34,7 @@ final class ClusterCheck {
 
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
     private static final String DELIVERY_LIMIT = "share.delivery.count.limit";
+    private static final String RENEWALS = "share.renew.acknowledge.enable";
 
     private final Settings settings;
     private final AdminQueries cluster;
@@ -145,8 +146,8 @@ final class ClusterCheck {
                     .get(group);
         } catch (KafkaException e) {
             LOG.warn(
-                    "{}: cannot read the configuration of the share group {}, so its isolation level, "
-                            + "offset reset and delivery limit are not checked: {}",
+                    "{}: cannot read the configuration of the share group {}, so the processor does not check its"
+                            + " settings (see the guide share-groups.md): {}",
                     settings.name,
                     settings.groupId,
                     e.getMessage());
@@ -163,6 +164,12 @@ final class ClusterCheck {
         for (ConfigEntry entry : config == null ? List.<ConfigEntry>of() : config.entries()) {
             if (entry.name().equals(DELIVERY_LIMIT)) {
                 checkDeliveryLimit(Integer.parseInt(String.valueOf(entry.value())));
+            }
+            if (entry.name().equals(RENEWALS) && "false".equalsIgnoreCase(entry.value())) {
+                throw new ConfigException("the share group " + settings.groupId + " has " + RENEWALS
+                        + "=false, but the processor must renew the locks of its records. Run: kafka-configs.sh"
+                        + " --bootstrap-server HOST:PORT --alter --group " + settings.groupId + " --add-config "
+                        + RENEWALS + "=true");
             }
             warnIf(
                     entry,

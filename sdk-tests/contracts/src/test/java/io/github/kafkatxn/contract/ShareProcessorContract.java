@@ -284,6 +284,17 @@ abstract class ShareProcessorContract extends ShareContract {
     }
 
     @Test
+    void aGroupThatForbidsRenewalsIsRejected() {
+        Topics topics = shareTopics(1);
+        configure(topics, Map.of("share.renew.acknowledge.enable", "false"));
+
+        StopReason reason = awaitStop(startShare(topics, settings(topics), topics.copy()));
+
+        assertThat(reason.kind()).isEqualTo(Kind.CONFIGURATION);
+        assertThat(reason.message()).contains("share.renew.acknowledge.enable=true");
+    }
+
+    @Test
     void maxDeliveriesEqualToTheLimitOfTheGroupCausesAWarning() {
         Topics topics = shareTopics(1);
         feed(topics, 0, 1);
