@@ -390,8 +390,8 @@ final class FailedRecordTracker {
     }
 
     /**
-     * {@return whether the wait for a missing topic begins now} After another topic was missing, it begins only if that
-     * topic exists.
+     * {@return whether the wait for a missing topic begins now} If the record has waited for another topic before, a
+     * new wait begins only if the earlier topic exists now.
      */
     private boolean isNewWait(@Nullable String earlier, String topic) {
         return earlier == null || (!earlier.equals(topic) && lane.outputTopics.exists(earlier));

@@ -113,7 +113,7 @@ final class ShareInput implements Input {
     private boolean hasLeft;
 
     /** The consumer acquires at most {@code max.poll.records} records, from one broker at a time. */
-    private boolean limited;
+    private boolean limitsRecords;
 
     private boolean canRenew = true;
     private boolean renewalTested;
@@ -132,8 +132,8 @@ final class ShareInput implements Input {
     private TransactionalShareConsumer<byte[], byte[]> open() throws InterruptedException {
         Map<String, Object> properties = settings.consumerProperties(lane.number);
         // In the other mode, the consumer acquires records of several brokers at once. It returns some of them only
-        // after the others are processed, when their locks may have ended.
-        if (limited) {
+        // after the others are processed, when their locks may have expired.
+        if (limitsRecords) {
             properties.put(ConsumerConfig.SHARE_ACQUIRE_MODE_CONFIG, "record_limit");
         }
         TransactionalShareConsumer<byte[], byte[]> opened = lane.createClient(
@@ -168,8 +168,8 @@ final class ShareInput implements Input {
             }
             // The mode is known only now, because the lane checks the cluster after it has created its clients.
             boolean canLimit = lane.check.canLimitAcquiredRecords();
-            if (hasLeft || limited != canLimit) {
-                limited = canLimit;
+            if (hasLeft || limitsRecords != canLimit) {
+                limitsRecords = canLimit;
                 replaceConsumer();
             }
             long start = System.nanoTime();
@@ -256,7 +256,7 @@ final class ShareInput implements Input {
     public void serve(Duration timeout) throws InterruptedException {
         long locked = System.nanoTime() - lockedSince;
         // Before Apache Kafka 4.2, the first renewal fails and causes redeliveries. So the lane delays it there.
-        boolean renewsEarly = canRenew && (limited || renewalTested);
+        boolean renewsEarly = canRenew && (limitsRecords || renewalTested);
         if (!acquired.isEmpty() && locked > (renewsEarly ? renewalNanos() : lockNanos * RELEASE_AFTER)) {
             renewLocks();
         }
@@ -293,7 +293,7 @@ final class ShareInput implements Input {
     private void renewLocks() throws InterruptedException {
         long start = System.nanoTime();
         // Brokers that can limit the acquired records can also renew locks.
-        BufferedRecord renewed = limited || renewalTested ? null : testRenewal();
+        BufferedRecord renewed = limitsRecords || renewalTested ? null : testRenewal();
         if (!canRenew) {
             releaseWaitingRecords();
             return;
@@ -369,20 +369,20 @@ final class ShareInput implements Input {
     }
 
     /**
-     * Releases the records whose transforms have not started, because their locks end soon. If the locks have ended,
-     * releases all records.
+     * Releases the records whose transforms have not started, because their locks expire soon. If the locks have
+     * expired, releases all records.
      */
     private void releaseWaitingRecords() throws InterruptedException {
-        boolean ended = System.nanoTime() - lockedSince > lockNanos;
+        boolean expired = System.nanoTime() - lockedSince > lockNanos;
         List<BufferedRecord> released = acquired.values().stream()
-                .filter(record -> ended || (!record.transformed && !lane.isTransforming(record)))
+                .filter(record -> expired || (!record.transformed && !lane.isTransforming(record)))
                 .toList();
         release(released);
     }
 
     /**
      * Releases records, so that the group delivers them again. The consumer cannot fetch other records before each
-     * record is acknowledged, even if its lock has ended.
+     * record is acknowledged, even if its lock has expired.
      */
     private void release(List<BufferedRecord> records) throws InterruptedException {
         List<BufferedRecord> inFlight = records.stream()
@@ -399,8 +399,8 @@ final class ShareInput implements Input {
     private void drop(Collection<BufferedRecord> records) throws InterruptedException {
         if (!records.isEmpty()) {
             LOG.warn(
-                    "{}: this member no longer processes {} of its records, because their locks have ended or "
-                            + "end soon, or their commit is in doubt. The group delivers them again unless they are committed",
+                    "{}: this member no longer processes {} of its records, because their locks have expired or "
+                            + "expire soon, or their commit is in doubt. The group delivers them again unless they are committed",
                     lane,
                     records.size());
             reportLastDeliveries(records);
@@ -419,8 +419,8 @@ final class ShareInput implements Input {
             LOG.error(
                     "{}: the dead letters of {} may be missing, and this member no longer processes these records."
                             + " If the records have reached share.delivery.count.limit, the broker drops them. If their dead letters"
-                            + " do not appear, write the records again, to a topic that only this group reads,"
-                            + " and add that topic with on(...)",
+                            + " do not appear, write the records to the input topic again. If other groups read that topic,"
+                            + " use a retry topic instead (see the guide failures.md)",
                     lane,
                     last);
         }
@@ -456,7 +456,7 @@ final class ShareInput implements Input {
     public @Nullable TxnError addToTransaction(Transaction<?, ?> transaction, TransactionContents batch)
             throws InterruptedException {
         if (lane.guarantee() == Guarantee.AT_LEAST_ONCE) {
-            return batch.hasLostPartition() ? error(lockEnded()) : null;
+            return batch.hasLostPartition() ? error(lockExpired()) : null;
         }
         try {
             ShareGroupMetadata member = runOnLaneThread(() -> acknowledgeInTransaction(batch));
@@ -472,7 +472,7 @@ final class ShareInput implements Input {
 
     private ShareGroupMetadata acknowledgeInTransaction(TransactionContents batch) {
         if (batch.hasLostPartition()) {
-            throw lockEnded();
+            throw lockExpired();
         }
         for (BufferedRecord record : batch.records) {
             consumer.acknowledge(record.input, typeOf(record));
@@ -483,8 +483,8 @@ final class ShareInput implements Input {
         return consumer.shareGroupMetadata().orElseThrow();
     }
 
-    private static InvalidRecordStateException lockEnded() {
-        return new InvalidRecordStateException("the lock of a record has ended before its transaction was committed");
+    private static InvalidRecordStateException lockExpired() {
+        return new InvalidRecordStateException("the lock of a record has expired before its transaction was committed");
     }
 
     @Override
@@ -492,7 +492,7 @@ final class ShareInput implements Input {
         inTransaction.remove(batch);
         if (lane.guarantee() == Guarantee.AT_LEAST_ONCE) {
             unacknowledged.addAll(batch.records);
-            // One request is enough. Each further one could wait for a broker, and delay the next renewal.
+            // One task in the queue is enough. Each further one could wait for a broker, and delay the next renewal.
             if (!requests.contains(acknowledgeRequest)) {
                 requests.add(acknowledgeRequest);
             }
@@ -510,7 +510,7 @@ final class ShareInput implements Input {
         List<BufferedRecord> locked = new ArrayList<>();
         records.forEach(record -> (acquired.remove(RecordId.of(record.input), record) ? locked : lost).add(record));
         if (!lost.isEmpty()) {
-            possibleDuplicates(lost, error(lockEnded()));
+            possibleDuplicates(lost, error(lockExpired()));
         }
         if (hasLeft) {
             return;
@@ -549,7 +549,7 @@ final class ShareInput implements Input {
         lane.notifyListeners(listener -> listener.onPossibleDuplicates(lane.number, records.size(), error));
     }
 
-    /** Takes the records back from the aborted transaction. Releases those whose locks have ended. */
+    /** Takes the records back from the aborted transaction. Releases those whose locks have expired. */
     @Override
     public void notCommitted(TransactionContents batch, TxnError error) throws InterruptedException {
         if (error.inDoubt() && lane.guarantee() == Guarantee.AT_LEAST_ONCE) {
@@ -578,7 +578,7 @@ final class ShareInput implements Input {
             });
         } catch (ExecutionException e) {
             LOG.warn(
-                    "{}: could not release {} records. The group delivers them again at the latest when their locks end. Reason: {}",
+                    "{}: could not release {} records. The group delivers them again at the latest when their locks expire. Reason: {}",
                     lane,
                     batch.records.size(),
                     String.valueOf(e.getCause()));

@@ -114,8 +114,8 @@ final class TransactionInputs<K, V> {
         if (exception instanceof MissingCapabilityException) {
             // No request was sent, so the transaction stays usable.
             LOG.warn(
-                    "{}: {} share acknowledgements are not part of the transaction. If you commit the transaction,"
-                            + " afterwards call takeBack of the share consumer and acknowledge the records again, so that they are"
+                    "{}: {} share acknowledgements are not part of the transaction. If you still commit the transaction,"
+                            + " call takeBack of the share consumer after the commit, and acknowledge the records again, so that they are"
                             + " not processed twice. Reason: {}",
                     transaction.transactionalId(),
                     acknowledgements.records(),
