@@ -381,11 +381,14 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
     private Producer<K, V> newClient(RetryClock clock) {
         // Configured here, since the client configures only the serializers that it has created itself.
         CheckedSerializer<K> key = new CheckedSerializer<>(keySerializer.get());
-        CheckedSerializer<V> value = new CheckedSerializer<>(valueSerializer.get());
+        CheckedSerializer<V> value = null;
         try {
+            value = new CheckedSerializer<>(valueSerializer.get());
             key.configure(settings.properties(), true);
             value.configure(settings.properties(), false);
-            return Bootstrap.create(settings.properties(), () -> clock.newProducer(settings.properties(), key, value));
+            CheckedSerializer<V> configured = value;
+            return Bootstrap.create(
+                    settings.properties(), () -> clock.newProducer(settings.properties(), key, configured));
         } catch (RuntimeException e) {
             Utils.closeQuietly(key, "key serializer");
             Utils.closeQuietly(value, "value serializer");

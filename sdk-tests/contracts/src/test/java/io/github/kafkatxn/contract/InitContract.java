@@ -91,6 +91,18 @@ abstract class InitContract extends ProducerContract {
     }
 
     @Test
+    void theKeySerializerIsClosedIfTheValueSerializerCannotBeCreated() {
+        AtomicInteger closed = new AtomicInteger();
+        TransactionalProducer<String, String> producer = closeAfterTest(
+                TransactionalProducer.create(settings().build(), () -> new CountingSerializer(closed), () -> {
+                    throw new IllegalStateException("no registry");
+                }));
+
+        assertThat(error(producer.init()).message()).contains("no registry");
+        assertThat(closed).hasValue(1);
+    }
+
+    @Test
     void serializersAreConfiguredAndClosed() {
         AtomicInteger closed = new AtomicInteger();
         TransactionalProducer<String, String> producer = closeAfterTest(TransactionalProducer.create(
