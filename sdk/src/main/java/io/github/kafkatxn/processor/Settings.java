@@ -199,7 +199,7 @@ final class Settings {
         }
         Map<String, Object> consumer = consumerProperties(builder);
         PropertyChecks.checkServers(consumer);
-        PropertyChecks.checkSocketBuffers(consumer);
+        PropertyChecks.checkConnections(consumer);
         PropertyChecks.checkClientId(consumer);
         PropertyChecks.warnOfMisspeltNames(consumer);
         Object reset = consumer.remove(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG);

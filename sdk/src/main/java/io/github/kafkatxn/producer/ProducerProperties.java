@@ -71,7 +71,7 @@ final class ProducerProperties {
     static Duration check(Map<String, Object> properties, Duration callTimeout) {
         Map<String, Object> parsed = parse(properties);
         PropertyChecks.checkServers(properties);
-        PropertyChecks.checkSocketBuffers(properties);
+        PropertyChecks.checkConnections(properties);
         PropertyChecks.checkClientId(properties);
         PropertyChecks.warnOfMisspeltNames(properties);
         long transaction = number(parsed, ProducerConfig.TRANSACTION_TIMEOUT_CONFIG);

@@ -62,6 +62,8 @@ class ProcessorBuilderTest {
                 Arguments.of(shareBuilder().consumerProperty("share.acknowledgement.mode", "implicit"), "not possible"),
                 Arguments.of(shareBuilder().consumerProperty("fetch.max.bytes", 0), "at least 1 in a share group"),
                 Arguments.of(builder(servers).consumerProperty("receive.buffer.bytes", 0), "at least 1, or -1"),
+                Arguments.of(
+                        builder(servers).clientProperty("connections.max.idle.ms", Long.MAX_VALUE), "or -1 to keep"),
                 Arguments.of(builder(servers).producerProperty("send.buffer.bytes", 0), "at least 1, or -1"),
                 Arguments.of(builder(servers).producerProperty("linger.ms", 2_000_000_000), "at most 1073741823"),
                 Arguments.of(builder(servers).maxDeliveries(3), "maxAttempts"),

@@ -78,12 +78,19 @@ public final class PropertyChecks {
 
     /**
      * Rejects socket buffers of 0 bytes. Kafka accepts the value, but the thread of a client ends at its first
-     * connection.
+     * connection. Also rejects idle times with which a client would close each connection at once; a huge one
+     * overflows.
      *
      * @param properties the properties of a client, with resolved variables
-     * @throws IllegalArgumentException if a buffer has the size 0
+     * @throws IllegalArgumentException if a client could not keep a connection
      */
-    public static void checkSocketBuffers(Map<String, Object> properties) {
+    public static void checkConnections(Map<String, Object> properties) {
+        String idle = String.valueOf(properties.get(CommonClientConfigs.CONNECTIONS_MAX_IDLE_MS_CONFIG))
+                .trim();
+        if (idle.matches("0|[1-9][0-9]{12,}")) {
+            throw new IllegalArgumentException("connections.max.idle.ms=" + idle
+                    + " must be from 1 to 999999999999, or -1 to keep idle connections open");
+        }
         for (String name : List.of(CommonClientConfigs.SEND_BUFFER_CONFIG, CommonClientConfigs.RECEIVE_BUFFER_CONFIG)) {
             if (String.valueOf(properties.get(name)).trim().equals("0")) {
                 throw new IllegalArgumentException(
