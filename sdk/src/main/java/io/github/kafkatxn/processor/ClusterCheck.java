@@ -146,8 +146,8 @@ final class ClusterCheck {
                     .get(group);
         } catch (KafkaException e) {
             LOG.warn(
-                    "{}: cannot read the configuration of the share group {}, so the processor does not check its"
-                            + " settings (see the guide share-groups.md): {}",
+                    "{}: cannot read the configuration of the share group {}, so the processor does not check the"
+                            + " settings of the group (see the guide share-groups.md): {}",
                     settings.name,
                     settings.groupId,
                     e.getMessage());
@@ -167,9 +167,9 @@ final class ClusterCheck {
             }
             if (entry.name().equals(RENEWALS) && "false".equalsIgnoreCase(entry.value())) {
                 throw new ConfigException("the share group " + settings.groupId + " has " + RENEWALS
-                        + "=false, but the processor must renew the locks of its records. Run: kafka-configs.sh"
+                        + "=false, but the processor must renew the locks of its records. Run `kafka-configs.sh"
                         + " --bootstrap-server HOST:PORT --alter --group " + settings.groupId + " --add-config "
-                        + RENEWALS + "=true");
+                        + RENEWALS + "=true`, and start the processor again");
             }
             warnIf(
                     entry,

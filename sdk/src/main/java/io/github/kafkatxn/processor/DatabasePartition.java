@@ -182,10 +182,10 @@ final class DatabasePartition {
                 + " next_offset in the positions table before the next start. Do not move their offsets forward while"
                 + " the outputs table has rows for them, because Kafka may not have these outputs yet. "
                 + unsent + "To " + advice
-                + ", stop all instances and run: kafka-consumer-groups.sh --bootstrap-server HOST:PORT --group " + group
+                + ", stop all instances and run `kafka-consumer-groups.sh --bootstrap-server HOST:PORT --group " + group
                 + " --topic " + id.topic() + ":"
-                + id.partition() + " --reset-offsets --to-offset " + position + " --execute. To " + alternative
-                + ", run: " + database.resetCommand(group, id));
+                + id.partition() + " --reset-offsets --to-offset " + position + " --execute`. To " + alternative
+                + ", run `" + database.resetCommand(group, id) + "`");
     }
 
     private Optional<Long> committedOffset() {

@@ -40,7 +40,7 @@ final class Lane {
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(5);
     private static final int PRODUCERS = 2;
 
-    /** The lane for which a thread works. */
+    /** The lane for which the current thread works. */
     private static final ThreadLocal<@Nullable Lane> CURRENT = new ThreadLocal<>();
 
     /** The number of running lanes of all processors. They share the heap. */

@@ -197,7 +197,7 @@ final class OutputTopics implements AutoCloseable {
         if (error != null && (error.recordLevel() || error.cause() instanceof InvalidTopicException)) {
             throw new TxnException(error);
         } else if (error != null) {
-            // Other errors pass: the producer may be replaced right now.
+            // Most other errors are temporary: the lane may be replacing the producer right now.
             if (error.category() == ErrorCategory.INVALID_CONFIGURATION) {
                 lane.stop(StopReason.of(error));
             }

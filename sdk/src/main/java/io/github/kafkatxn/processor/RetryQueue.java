@@ -61,7 +61,7 @@ final class RetryQueue {
             early.urgentFrom = now + share;
         } else if (record.failedAttempts >= FAILURES_BEFORE_LATE_ATTEMPTS) {
             line = late;
-            // The sum leaves half of the time of all workers to other records.
+            // Adding up these shares leaves half of the time of all workers to other records.
             late.urgentFrom = Math.max(now, late.urgentFrom) + share;
         }
         line.records.add(record);

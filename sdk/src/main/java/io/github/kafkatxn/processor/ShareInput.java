@@ -131,7 +131,7 @@ final class ShareInput implements Input {
 
     private TransactionalShareConsumer<byte[], byte[]> open() throws InterruptedException {
         Map<String, Object> properties = settings.consumerProperties(lane.number);
-        // In the other mode, the consumer acquires records of several brokers at once. It returns some of them only
+        // Without record_limit, the consumer acquires records of several brokers at once. It returns some of them only
         // after the others are processed, when their locks may have expired.
         if (limitsRecords) {
             properties.put(ConsumerConfig.SHARE_ACQUIRE_MODE_CONFIG, "record_limit");
@@ -166,7 +166,7 @@ final class ShareInput implements Input {
                 serve(POLL);
                 return;
             }
-            // The mode is known only now, because the lane checks the cluster after it has created its clients.
+            // The acquire mode is known only now, because the lane checks the cluster after it has created its clients.
             boolean canLimit = lane.check.canLimitAcquiredRecords();
             if (hasLeft || limitsRecords != canLimit) {
                 limitsRecords = canLimit;
@@ -400,7 +400,7 @@ final class ShareInput implements Input {
         if (!records.isEmpty()) {
             LOG.warn(
                     "{}: this member no longer processes {} of its records, because their locks have expired or "
-                            + "expire soon, or their commit is in doubt. The group delivers them again unless they are committed",
+                            + "will expire soon, or their commit is in doubt. The group delivers them again unless they are committed",
                     lane,
                     records.size());
             reportLastDeliveries(records);
@@ -417,7 +417,7 @@ final class ShareInput implements Input {
                 .toList();
         if (!last.isEmpty()) {
             LOG.error(
-                    "{}: the dead letters of {} may be missing, and this member no longer processes these records."
+                    "{}: this member no longer processes {}, so their dead letters may be missing."
                             + " If the records have reached share.delivery.count.limit, the broker drops them. If their dead letters"
                             + " do not appear, write the records to the input topic again. If other groups read that topic,"
                             + " use a retry topic instead (see the guide failures.md)",
@@ -492,7 +492,8 @@ final class ShareInput implements Input {
         inTransaction.remove(batch);
         if (lane.guarantee() == Guarantee.AT_LEAST_ONCE) {
             unacknowledged.addAll(batch.records);
-            // One task in the queue is enough. Each further one could wait for a broker, and delay the next renewal.
+            // The queue needs this request only once. Each further one could wait for a broker, and delay the next
+            // renewal.
             if (!requests.contains(acknowledgeRequest)) {
                 requests.add(acknowledgeRequest);
             }

@@ -1,7 +1,7 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.wire.Deadline;
-import io.github.kafkatxn.internal.wire.RefusedPartitionsException;
+import io.github.kafkatxn.internal.wire.RejectedPartitionsException;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
 import io.github.kafkatxn.result.Operation;
 import io.github.resilience4j.core.IntervalFunction;
@@ -55,7 +55,7 @@ final class RebalanceRetry {
                 // received the new ones. It then processes the same records again.
                 presentGroup();
                 return path;
-            } catch (RefusedPartitionsException rejection) {
+            } catch (RejectedPartitionsException rejection) {
                 // KafkaProducer, which sends the offsets with transaction version 1, throws other exceptions.
                 if (!isRebalance(rejection.decisive())) {
                     throw rejection;
@@ -73,12 +73,12 @@ final class RebalanceRetry {
     }
 
     /** Waits until the group metadata has changed. During a rebalance the same metadata can be accepted later. */
-    private ConsumerGroupMetadata groupAfter(RefusedPartitionsException rejection, ConsumerGroupMetadata rejected) {
+    private ConsumerGroupMetadata groupAfter(RejectedPartitionsException rejection, ConsumerGroupMetadata rejected) {
         boolean sameAgain = rejection.decisive() instanceof RebalanceInProgressException;
         while (core.state() != ProducerState.CLOSED) {
             core.pause(deadline.within(Duration.ofMillis(backoff.apply(++pauses))));
             if (deadline.hasPassed()) {
-                throw new RefusedPartitionsException(
+                throw new RejectedPartitionsException(
                         new TimeoutException(
                                 "the group metadata was still out of date after "
                                         + deadline.limit().toMillis() + " ms, so the offsets of " + offsets.keySet()
@@ -101,7 +101,7 @@ final class RebalanceRetry {
                             + " in a rebalance, so their offsets cannot be committed");
             Map<TopicPartition, Throwable> partitions = new HashMap<>();
             offsets.keySet().forEach(partition -> partitions.put(partition, lost));
-            return new RefusedPartitionsException(lost, partitions);
+            return new RejectedPartitionsException(lost, partitions);
         });
     }
 }

@@ -3,7 +3,7 @@ package io.github.kafkatxn.producer;
 import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.internal.wire.MissingCapabilityException;
-import io.github.kafkatxn.internal.wire.RefusedPartitionsException;
+import io.github.kafkatxn.internal.wire.RejectedPartitionsException;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
@@ -154,7 +154,7 @@ final class TransactionInputs<K, V> {
     }
 
     private TxnError error(Operation operation, RuntimeException exception) {
-        return exception instanceof RefusedPartitionsException refused
+        return exception instanceof RejectedPartitionsException refused
                 ? ErrorBuilder.from(core.failure(operation, refused.decisive(), Condition.USABLE))
                         .partitions(refused.partitions())
                         .build()

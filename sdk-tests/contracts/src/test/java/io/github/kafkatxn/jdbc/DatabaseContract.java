@@ -124,7 +124,8 @@ abstract class DatabaseContract {
         shop.resetOffset(0);
         String message = Shop.stopMessage(shop.start(shop::pay));
         assertThat(message).contains("at offset 0", "--to-offset 1");
-        for (String statement : message.substring(message.indexOf("DELETE")).split(";", 0)) {
+        for (String statement : message.substring(message.indexOf("DELETE"), message.lastIndexOf('`'))
+                .split(";", 0)) {
             shop.execute(statement);
         }
         shop.order("b");
@@ -234,7 +235,7 @@ abstract class DatabaseContract {
         assertThat(shop.applied()).containsExactly("bad");
         assertThat(afterRestart).contains(shop.firstPartition.toString());
         shop.execute("DELETE FROM #applied");
-        shop.execute(afterRestart.substring(afterRestart.indexOf("UPDATE")));
+        shop.execute(afterRestart.substring(afterRestart.indexOf("UPDATE"), afterRestart.lastIndexOf('`')));
         shop.start(shop::pay);
         shop.assertPaid("a");
     }

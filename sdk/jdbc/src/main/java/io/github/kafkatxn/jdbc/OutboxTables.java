@@ -58,8 +58,8 @@ final class OutboxTables {
         if (!known.equals(name)) {
             throw new ConfigException("The table " + table() + " belongs to the outbox " + known
                     + ", but this outbox has the name " + name + ". If you have renamed the outbox, stop all instances"
-                    + " and run: DELETE FROM " + database.tablePrefix
-                    + "relay WHERE batch_id IS NULL. If that deletes no"
+                    + " and run `DELETE FROM " + database.tablePrefix
+                    + "relay WHERE batch_id IS NULL`. If that deletes no"
                     + " row, start and stop the outbox as " + known
                     + ", and run the statement again. If you have not renamed it, use the name "
                     + known + ", or give this outbox another table prefix");

@@ -53,7 +53,7 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
                     + " The database may contain changes of the records from "
                     + (position.offset < 0 ? "the committed offset of the group" : "offset " + position.offset)
                     + " on, which the processor would apply again. Remove the commit from the transform, undo these changes,"
-                    + " and run: UPDATE " + sql.tablePrefix() + "positions SET lock_id = 0" + literalWhere());
+                    + " and run `UPDATE " + sql.tablePrefix() + "positions SET lock_id = 0" + literalWhere() + "`");
         }
         sql.update("UPDATE #positions SET lock_id = ?" + WHERE, lockId, group, topicId, partition);
         return OptionalLong.of(position.offset);

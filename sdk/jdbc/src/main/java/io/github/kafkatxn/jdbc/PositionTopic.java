@@ -105,8 +105,8 @@ record PositionTopic(String name, Map<String, Object> client) {
                         "The relay stores its position in the topic " + name + ", which has cleanup.policy=" + policy
                                 + ". If an application uses this topic, give the outbox another name, and do not change the policy:"
                                 + " compaction would delete its records. Otherwise the topic was created with the wrong policy,"
-                                + " by a person or automatically by the brokers. In that case, run: kafka-configs.sh --bootstrap-server HOST:PORT --alter"
-                                + " --topic " + name + " --add-config cleanup.policy=compact");
+                                + " by a person or automatically by the brokers. In that case, run `kafka-configs.sh --bootstrap-server HOST:PORT --alter"
+                                + " --topic " + name + " --add-config cleanup.policy=compact`");
             }
         }
     }

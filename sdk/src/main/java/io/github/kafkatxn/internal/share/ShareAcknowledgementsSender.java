@@ -6,7 +6,7 @@ import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.internal.wire.LazyConnections;
 import io.github.kafkatxn.internal.wire.MissingCapabilityException;
-import io.github.kafkatxn.internal.wire.RefusedPartitionsException;
+import io.github.kafkatxn.internal.wire.RejectedPartitionsException;
 import io.github.kafkatxn.internal.wire.RetryLoop;
 import io.github.kafkatxn.internal.wire.TransactionalIdentity;
 import io.github.kafkatxn.share.ShareAcknowledgements;
@@ -93,7 +93,7 @@ public final class ShareAcknowledgementsSender {
      * @param member the member that has acquired the records
      * @param deadline when to give up
      * @throws MissingCapabilityException if the client or the cluster does not support the request; nothing was sent
-     * @throws RefusedPartitionsException with the failure of each rejected partition
+     * @throws RejectedPartitionsException with the failure of each rejected partition
      * @throws RuntimeException if no broker answered
      */
     public void send(ShareAcknowledgements acknowledgements, ShareGroupMetadata member, Deadline deadline) {

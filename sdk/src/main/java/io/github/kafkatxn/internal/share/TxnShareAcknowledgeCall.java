@@ -5,7 +5,7 @@ import io.github.kafkatxn.internal.share.ShareLeaders.Found;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.internal.wire.ErrorCodeExceptions;
 import io.github.kafkatxn.internal.wire.MissingCapabilityException;
-import io.github.kafkatxn.internal.wire.RefusedPartitionsException;
+import io.github.kafkatxn.internal.wire.RejectedPartitionsException;
 import io.github.kafkatxn.internal.wire.TransactionalIdentity;
 import io.github.kafkatxn.share.ShareAcknowledgements.AcknowledgementBatch;
 import io.github.kafkatxn.share.ShareGroupMetadata;
@@ -191,7 +191,7 @@ final class TxnShareAcknowledgeCall {
         refused.forEach((partition, failure) -> failures.put(partition.topicPartition(), failure));
         ApiException decisive = ErrorCodeExceptions.decisive(failures);
         if (!ErrorCodeExceptions.isTemporary(decisive)) {
-            throw new RefusedPartitionsException(decisive, failures);
+            throw new RejectedPartitionsException(decisive, failures);
         }
         refused.forEach((partition, failure) -> {
             if (!isCoordinatorError(failure)) {
@@ -215,7 +215,7 @@ final class TxnShareAcknowledgeCall {
             open.add(partition.topicPartition());
             names.add(partition.topicPartition().toString());
         });
-        return new RefusedPartitionsException(
+        return new RejectedPartitionsException(
                 new TimeoutException(
                         "acknowledgements of " + names + " in the group " + member.groupId()
                                 + " were not accepted within "

@@ -98,7 +98,7 @@ final class OffsetMetadataCheck {
             }
         });
         if (!tooLong.isEmpty()) {
-            throw new RefusedPartitionsException(ErrorCodeExceptions.decisive(tooLong), tooLong);
+            throw new RejectedPartitionsException(ErrorCodeExceptions.decisive(tooLong), tooLong);
         }
     }
 }

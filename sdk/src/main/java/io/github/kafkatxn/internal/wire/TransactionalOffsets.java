@@ -48,7 +48,7 @@ public final class TransactionalOffsets {
      * @param deadline when to give up
      * @param onRetry receives the reason for each repeated request
      * @return how the offsets were sent
-     * @throws RefusedPartitionsException with the failure of each rejected partition
+     * @throws RejectedPartitionsException with the failure of each rejected partition
      * @throws RuntimeException if no broker answered
      */
     public OffsetsRoute send(
@@ -69,7 +69,7 @@ public final class TransactionalOffsets {
      * @param offsets the offsets that {@code KafkaProducer} will send
      * @param group the id of the group
      * @param deadline when to give up
-     * @throws RefusedPartitionsException with the partitions whose metadata is too long
+     * @throws RejectedPartitionsException with the partitions whose metadata is too long
      */
     public void checkMetadata(Map<TopicPartition, OffsetAndMetadata> offsets, String group, Deadline deadline) {
         metadata.requireAllowed(offsets, group, deadline);

@@ -190,7 +190,7 @@ final class TxnOffsetCommitCall {
         failures = refused;
         ApiException decisive = ErrorCodeExceptions.decisive(refused);
         if (!ErrorCodeExceptions.isTemporary(decisive)) {
-            throw new RefusedPartitionsException(decisive, refused);
+            throw new RejectedPartitionsException(decisive, refused);
         }
         Set<String> unknown = new HashSet<>(outdated);
         refused.forEach((partition, failure) -> {
@@ -206,10 +206,10 @@ final class TxnOffsetCommitCall {
         return (RetriableException) decisive;
     }
 
-    private RefusedPartitionsException deadlineError(RetriableException last) {
+    private RejectedPartitionsException deadlineError(RetriableException last) {
         Set<TopicPartition> open = new HashSet<>(pending.keySet());
         open.addAll(unverified);
-        return new RefusedPartitionsException(
+        return new RejectedPartitionsException(
                 new TimeoutException(
                         "offsets of the topics " + topicNames(open) + " were not accepted within "
                                 + deadline.limit().toMillis() + " ms (max.block.ms, or the rest of callTimeout)",

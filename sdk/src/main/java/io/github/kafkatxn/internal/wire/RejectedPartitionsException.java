@@ -7,7 +7,7 @@ import org.apache.kafka.common.TopicPartition;
 /**
  * The transaction does not contain all offsets or acknowledgements of a call, because brokers rejected some of them.
  */
-public final class RefusedPartitionsException extends KafkaException {
+public final class RejectedPartitionsException extends KafkaException {
     private static final long serialVersionUID = 1L;
 
     private final RuntimeException decisive;
@@ -19,7 +19,7 @@ public final class RefusedPartitionsException extends KafkaException {
      * @param decisive the failure that determines the action of the caller
      * @param partitions the failure of each partition
      */
-    public RefusedPartitionsException(RuntimeException decisive, Map<TopicPartition, ? extends Throwable> partitions) {
+    public RejectedPartitionsException(RuntimeException decisive, Map<TopicPartition, ? extends Throwable> partitions) {
         super(decisive.getMessage(), decisive);
         this.decisive = decisive;
         this.partitions = Map.copyOf(partitions);
