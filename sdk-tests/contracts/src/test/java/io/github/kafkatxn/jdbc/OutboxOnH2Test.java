@@ -287,6 +287,23 @@ class OutboxOnH2Test {
     }
 
     @Test
+    void theRelayAdvisesAnAclForATopicThatItMayNotWrite(ReferenceCluster kafka) throws Exception {
+        FaultRule denial = kafka.faults()
+                .on(ApiKey.PRODUCE)
+                .topic(shop.payments.name())
+                .everyTime()
+                .answerWith(Errors.TOPIC_AUTHORIZATION_FAILED);
+        Outbox outbox = shop.outbox(shop.database);
+        shop.send(outbox, List.of("a"));
+
+        assertThat(await().atMost(Shop.TIMEOUT)
+                        .until(outbox::failure, Optional::isPresent)
+                        .orElseThrow())
+                .hasMessageContainingAll("All later rows wait", "ACL Write");
+        denial.remove();
+    }
+
+    @Test
     void theOutboxSendsNoUncommittedRowWithReadUncommitted() throws Exception {
         try (HikariDataSource dirty = new HikariDataSource()) {
             dirty.setJdbcUrl(shop.pool.getJdbcUrl());

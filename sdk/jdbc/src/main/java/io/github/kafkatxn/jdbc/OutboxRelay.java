@@ -28,7 +28,9 @@ import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.ApplicationRecoverableException;
 import org.apache.kafka.common.errors.InvalidTimestampException;
+import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -316,7 +318,10 @@ final class OutboxRelay {
         String message = String.valueOf(error.cause().getMessage());
         boolean missing =
                 message.matches("(?s).*[Tt]opic " + Pattern.quote(record.topic()) + " .*not present in metadata.*");
-        if (!missing && !error.recordLevel()) {
+        if (error.cause() instanceof TopicAuthorizationException) {
+            return " All later rows wait. Check the name of the topic that the exception lists, and add the ACL Write for that topic.";
+        }
+        if (!missing && !error.recordLevel() && !(error.cause() instanceof InvalidTopicException)) {
             return "";
         }
         String change = error.cause() instanceof RecordTooLargeException
@@ -329,6 +334,8 @@ final class OutboxRelay {
         } else if (message.contains(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
                 || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
             change = "Increase that property of the outbox in all instances.";
+        } else if (error.cause() instanceof InvalidTopicException) {
+            change = "Kafka accepts no records of applications for this topic.";
         } else if (error.cause() instanceof InvalidTimestampException) {
             change = "A timestamp must be in milliseconds since 1970. If the timestamp is correct, increase"
                     + " message.timestamp.before.max.ms or message.timestamp.after.max.ms of the topic.";
