@@ -389,7 +389,7 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
             CheckedSerializer<V> configured = value;
             return Bootstrap.create(
                     settings.properties(), () -> clock.newProducer(settings.properties(), key, configured));
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             Utils.closeQuietly(key, "key serializer");
             Utils.closeQuietly(value, "value serializer");
             throw e;
