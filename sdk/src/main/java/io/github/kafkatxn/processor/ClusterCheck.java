@@ -209,8 +209,8 @@ final class ClusterCheck {
             LOG.warn(
                     "{}: the share group {} because of {}={} (see the guide share-groups.md)."
                             + " To change this setting, stop all instances,"
-                            + " run this command, and start them again: kafka-configs.sh"
-                            + " --bootstrap-server HOST:PORT --alter --group {} --add-config {}={}",
+                            + " run this command, and start them again: `kafka-configs.sh"
+                            + " --bootstrap-server HOST:PORT --alter --group {} --add-config {}={}`",
                     settings.name,
                     consequence,
                     name,

@@ -110,7 +110,7 @@ final class PartitionQueue {
         return first != null && now - positionSince > SLOW_NANOS;
     }
 
-    /** {@return how many records it has} */
+    /** {@return the number of records in this queue} */
     long size() {
         return first == null || last == null ? 0 : last.number - first.number + 1;
     }

@@ -55,14 +55,14 @@ final class RetryQueue {
 
     /** Adds a record whose attempt has ended now. */
     void add(BufferedRecord record, long now, boolean outage) {
-        long share = (now - record.startedAt) / workers;
+        long timePerWorker = (now - record.startedAt) / workers;
         Line line = early;
         if (outage) {
-            early.urgentFrom = now + share;
+            early.urgentFrom = now + timePerWorker;
         } else if (record.failedAttempts >= FAILURES_BEFORE_LATE_ATTEMPTS) {
             line = late;
-            // Adding up these shares leaves half of the time of all workers to other records.
-            late.urgentFrom = Math.max(now, late.urgentFrom) + share;
+            // Adding up these times leaves half of the time of all workers to other records.
+            late.urgentFrom = Math.max(now, late.urgentFrom) + timePerWorker;
         }
         line.records.add(record);
         line.updateNext();

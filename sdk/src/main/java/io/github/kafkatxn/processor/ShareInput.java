@@ -400,7 +400,7 @@ final class ShareInput implements Input {
         if (!records.isEmpty()) {
             LOG.warn(
                     "{}: this member no longer processes {} of its records, because their locks have expired or "
-                            + "will expire soon, or their commit is in doubt. The group delivers them again unless they are committed",
+                            + "will expire soon, or their commit is in doubt. The group delivers them again unless their transaction was committed",
                     lane,
                     records.size());
             reportLastDeliveries(records);
@@ -541,8 +541,7 @@ final class ShareInput implements Input {
             return;
         }
         LOG.warn(
-                "{}: the outputs of {} records may exist twice, because the records are not acknowledged."
-                        + " The first one is {}. Reason: {}",
+                "{}: the outputs of {} records may exist twice." + " The first record is {}. Reason: {}",
                 lane,
                 records.size(),
                 records.get(0),

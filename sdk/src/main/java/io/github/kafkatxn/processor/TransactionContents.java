@@ -45,7 +45,7 @@ final class TransactionContents {
     @Nullable
     BufferedRecord failedRecord;
 
-    /** The transaction has failed, and the lane has discarded the outputs of one of its batches. */
+    /** The transaction has failed, and the lane has discarded the outputs of one of its {@code onBatch} calls. */
     boolean divided;
 
     /** The transaction accepts no more records. */
@@ -53,7 +53,7 @@ final class TransactionContents {
 
     record FailedOutput(BufferedRecord input, String topic, Exception cause) {}
 
-    /** {@return whether a partition of this batch belongs to another member now} */
+    /** {@return whether a partition of this transaction belongs to another member now} */
     boolean hasLostPartition() {
         return offsets.keySet().stream().anyMatch(queue -> queue.lost);
     }

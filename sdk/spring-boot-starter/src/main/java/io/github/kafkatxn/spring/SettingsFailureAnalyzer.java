@@ -27,7 +27,7 @@ final class SettingsFailureAnalyzer implements FailureAnalyzer {
         }
         return new FailureAnalysis(
                 chain.get(0).getMessage(),
-                "Correct this setting in your properties. A ProcessorDefinition bean can also contain settings of its processor. To see the stack trace, start with --debug.",
+                "Correct this setting in your properties. If it belongs to a processor, it can also be in the ProcessorDefinition bean. To see the stack trace, start with --debug.",
                 chain.get(0));
     }
 

@@ -78,8 +78,7 @@ public final class PropertyChecks {
 
     /**
      * Rejects socket buffers of 0 bytes. Kafka accepts the value, but the thread of a client ends at its first
-     * connection. Also rejects idle times with which a client would close each connection at once; a huge one
-     * overflows.
+     * connection. Also rejects a {@code connections.max.idle.ms} of 0, or one so large that it can overflow.
      *
      * @param properties the properties of a client, with resolved variables
      * @throws IllegalArgumentException if a client could not keep a connection
