@@ -71,7 +71,7 @@ final class CommitQueue {
 
     private boolean filling;
 
-    /** The previous transaction is complete, but neither committed nor aborted yet. */
+    /** The previous transaction accepts no more records, but is neither committed nor aborted yet. */
     private boolean previousPending;
 
     /** The previous transaction was not committed, so the open one must be aborted. */

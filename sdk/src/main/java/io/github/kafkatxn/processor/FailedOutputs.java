@@ -100,7 +100,7 @@ final class FailedOutputs {
             return;
         }
         if (record.batch != null) {
-            batch.divided = true;
+            batch.batchOutputsDiscarded = true;
             lane.failures.refused(record, reason.cause());
         } else {
             LOG.warn(

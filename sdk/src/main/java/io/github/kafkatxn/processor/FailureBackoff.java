@@ -160,8 +160,8 @@ final class FailureBackoff {
             } else if (lost) {
                 next = "the next owners of its partitions continue at the committed offsets";
             } else {
-                next = (batch.records.isEmpty() || batch.divided ? "trying" : "sending its outputs") + " again in "
-                        + pause.toMillis() + " ms";
+                next = (batch.records.isEmpty() || batch.batchOutputsDiscarded ? "trying" : "sending its outputs")
+                        + " again in " + pause.toMillis() + " ms";
             }
             LOG.warn(
                     "{}: a transaction with {}{} {}. Reason: {}",

@@ -400,7 +400,7 @@ final class ShareInput implements Input {
         if (!records.isEmpty()) {
             LOG.warn(
                     "{}: this member no longer processes {} of its records, because their locks have expired or "
-                            + "will expire soon, or their commit is in doubt. The group delivers them again unless their transaction was committed",
+                            + "will expire soon, or their commit is in doubt. The group can deliver them again",
                     lane,
                     records.size());
             reportLastDeliveries(records);
@@ -511,7 +511,10 @@ final class ShareInput implements Input {
         List<BufferedRecord> locked = new ArrayList<>();
         records.forEach(record -> (acquired.remove(RecordId.of(record.input), record) ? locked : lost).add(record));
         if (!lost.isEmpty()) {
-            possibleDuplicates(lost, error(lockExpired()));
+            possibleDuplicates(
+                    lost,
+                    error(new InvalidRecordStateException(
+                            "this member lost the lock before it acknowledged the record")));
         }
         if (hasLeft) {
             return;
@@ -541,7 +544,7 @@ final class ShareInput implements Input {
             return;
         }
         LOG.warn(
-                "{}: the outputs of {} records may exist twice." + " The first record is {}. Reason: {}",
+                "{}: the outputs of {} records may exist twice. The first record is {}. Reason: {}",
                 lane,
                 records.size(),
                 records.get(0),

@@ -46,7 +46,7 @@ final class TransactionContents {
     BufferedRecord failedRecord;
 
     /** The transaction has failed, and the lane has discarded the outputs of one of its {@code onBatch} calls. */
-    boolean divided;
+    boolean batchOutputsDiscarded;
 
     /** The transaction accepts no more records. */
     boolean complete;

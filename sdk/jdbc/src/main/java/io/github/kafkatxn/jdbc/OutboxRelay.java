@@ -319,7 +319,8 @@ final class OutboxRelay {
         boolean missing =
                 message.matches("(?s).*[Tt]opic " + Pattern.quote(record.topic()) + " .*not present in metadata.*");
         if (error.cause() instanceof TopicAuthorizationException) {
-            return " All later rows wait. Check the name of the topic that the exception lists, and add the ACL Write for that topic.";
+            return " All later rows wait. Add the ACL Write for the topic that the exception lists. If the row names a"
+                    + " wrong topic, save a copy of the row, and delete the row instead.";
         }
         if (!missing && !error.recordLevel() && !(error.cause() instanceof InvalidTopicException)) {
             return "";
@@ -335,7 +336,8 @@ final class OutboxRelay {
                 || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
             change = "Increase that property of the outbox in all instances.";
         } else if (error.cause() instanceof InvalidTopicException) {
-            change = "Kafka accepts no records of applications for this topic.";
+            change = "Kafka does not allow writes to this topic, for example because it is an internal topic."
+                    + " So this record is wrong.";
         } else if (error.cause() instanceof InvalidTimestampException) {
             change = "A timestamp must be in milliseconds since 1970. If the timestamp is correct, increase"
                     + " message.timestamp.before.max.ms or message.timestamp.after.max.ms of the topic.";
