@@ -88,6 +88,10 @@ final class TopicRecords {
                 .map(topic -> topic.partitions().size())
                 .orElse(0);
         if (existing == 0) {
+            controller.image().collidingTopic(name).ifPresent(other -> {
+                throw new IllegalArgumentException("topic " + name + " collides with the topic " + other
+                        + ", because Kafka treats '.' and '_' as equal");
+            });
             controller.createTopic(
                     name,
                     partitions > 0 ? partitions : Math.toIntExact(settings.number("num.partitions")),

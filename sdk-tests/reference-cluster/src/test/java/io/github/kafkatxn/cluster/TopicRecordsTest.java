@@ -3,6 +3,7 @@ package io.github.kafkatxn.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
@@ -22,6 +23,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -235,6 +237,19 @@ class TopicRecordsTest {
     private static boolean isIn(Thread caller, String method) {
         return Stream.of(caller.getStackTrace())
                 .anyMatch(frame -> frame.getMethodName().equals(method));
+    }
+
+    @Test
+    void noTopicIsCreatedIfItsNameCollidesWithAnother(ReferenceCluster kafka) {
+        kafka.createTopics("order.events");
+        Map<String, Object> config = Map.of("bootstrap.servers", kafka.bootstrapServers(), "max.block.ms", 2_000);
+
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            assertThatThrownBy(() -> producer.partitionsFor("order_events")).isInstanceOf(TimeoutException.class);
+        }
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> kafka.createTopics("order_events"))
+                .withMessageContaining("collides with the topic order.events");
     }
 
     @Test

@@ -31,8 +31,8 @@ public final class AutoTopicCreation {
     }
 
     /**
-     * Asks the controller to create a topic with the default number of partitions and replicas, unless it exists. Does
-     * not wait for the controller.
+     * Asks the controller to create a topic with the default number of partitions and replicas, unless it or a topic
+     * with a colliding name exists. Does not wait for the controller.
      *
      * @param name the topic name
      */
@@ -44,7 +44,7 @@ public final class AutoTopicCreation {
         controller.submit(
                 decide -> {
                     ClusterImage image = decide.image();
-                    if (image.topic(name).isEmpty()) {
+                    if (image.collidingTopic(name).isEmpty()) {
                         decide.createTopic(name, partitions, replicas(image, name), Map.of());
                     }
                     return name;

@@ -4,7 +4,6 @@ import io.github.kafkatxn.cluster.internal.metadata.ConfigTable;
 import io.github.kafkatxn.cluster.internal.metadata.Controller;
 import io.github.kafkatxn.cluster.internal.metadata.NodeInfo;
 import io.github.kafkatxn.cluster.internal.metadata.NodeSettings;
-import io.github.kafkatxn.cluster.internal.metadata.TopicInfo;
 import io.github.kafkatxn.cluster.internal.wire.VersionRange;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -116,10 +115,7 @@ final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequestData> {
         if (controller.image().topic(name).isPresent()) {
             return failed(name, Errors.TOPIC_ALREADY_EXISTS, Optional.of("Topic '" + name + "' already exists."));
         }
-        Optional<String> collision = controller.image().topics().stream()
-                .map(TopicInfo::name)
-                .filter(other -> Topic.hasCollision(name, other))
-                .findFirst();
+        Optional<String> collision = controller.image().collidingTopic(name);
         if (collision.isPresent()) {
             return failed(
                     name,

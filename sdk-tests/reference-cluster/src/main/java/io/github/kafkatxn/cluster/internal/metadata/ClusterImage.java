@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.internals.Topic;
 
 /**
  * The metadata of a cluster at one moment. Immutable: the controller sends a new image to the nodes after each change.
@@ -89,6 +90,18 @@ public final class ClusterImage {
      */
     public Optional<TopicInfo> topic(String name) {
         return Optional.ofNullable(topics.get(name));
+    }
+
+    /**
+     * Finds a topic that prevents the creation of another one. Kafka treats '.' and '_' in their names as equal.
+     *
+     * @param name the name of the new topic
+     * @return the name of the existing topic; empty if there is none
+     */
+    public Optional<String> collidingTopic(String name) {
+        return topics.keySet().stream()
+                .filter(other -> Topic.hasCollision(name, other))
+                .findFirst();
     }
 
     /**
