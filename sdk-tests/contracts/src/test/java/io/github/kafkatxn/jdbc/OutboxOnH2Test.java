@@ -44,6 +44,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The outbox and its relay on H2 and the reference cluster. */
@@ -270,13 +271,14 @@ class OutboxOnH2Test {
         }
     }
 
-    @Test
-    void theRelayDoesNotBlameARowIfItsPositionIsRejected(ReferenceCluster kafka) throws Exception {
+    @ParameterizedTest
+    @EnumSource(names = {"INVALID_RECORD", "TOPIC_AUTHORIZATION_FAILED"})
+    void theRelayDoesNotBlameARowIfItsPositionIsRejected(Errors error, ReferenceCluster kafka) throws Exception {
         Outbox outbox = shop.outbox(shop.database);
         shop.send(outbox, List.of("a"));
         shop.valuesUntil(shop.payments, "a");
         FaultRule rejection =
-                kafka.faults().on(ApiKey.PRODUCE).topic(shop.name).everyTime().answerWith(Errors.INVALID_RECORD);
+                kafka.faults().on(ApiKey.PRODUCE).topic(shop.name).everyTime().answerWith(error);
         shop.send(outbox, List.of("b"));
 
         assertThat(await().atMost(Shop.TIMEOUT)

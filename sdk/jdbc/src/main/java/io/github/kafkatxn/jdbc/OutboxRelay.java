@@ -318,11 +318,9 @@ final class OutboxRelay {
         String message = String.valueOf(error.cause().getMessage());
         boolean missing =
                 message.matches("(?s).*[Tt]opic " + Pattern.quote(record.topic()) + " .*not present in metadata.*");
-        if (error.cause() instanceof TopicAuthorizationException) {
-            return " All later rows wait. Add the ACL Write for the topic that the exception lists. If the row names a"
-                    + " wrong topic, save a copy of the row, and delete the row instead.";
-        }
-        if (!missing && !error.recordLevel() && !(error.cause() instanceof InvalidTopicException)) {
+        boolean ofTopic =
+                error.cause() instanceof TopicAuthorizationException || error.cause() instanceof InvalidTopicException;
+        if (!missing && !ofTopic && !error.recordLevel()) {
             return "";
         }
         String change = error.cause() instanceof RecordTooLargeException
@@ -335,9 +333,10 @@ final class OutboxRelay {
         } else if (message.contains(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
                 || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
             change = "Increase that property of the outbox in all instances.";
+        } else if (error.cause() instanceof TopicAuthorizationException) {
+            change = "If the name of the topic is correct, add the ACL Write for that topic.";
         } else if (error.cause() instanceof InvalidTopicException) {
-            change = "Kafka does not allow writes to this topic, for example because it is an internal topic."
-                    + " So this record is wrong.";
+            change = "Kafka does not allow writes to this topic, for example because it is an internal topic.";
         } else if (error.cause() instanceof InvalidTimestampException) {
             change = "A timestamp must be in milliseconds since 1970. If the timestamp is correct, increase"
                     + " message.timestamp.before.max.ms or message.timestamp.after.max.ms of the topic.";
@@ -351,7 +350,7 @@ final class OutboxRelay {
                     + " If the topic is not compacted, check its other rules.";
         }
         return " All later rows wait. " + change
-                + " Delete the row only if its record is wrong, and save a copy first: the column 'content' contains"
+                + " Delete the row only if its record is wrong or names the wrong topic, and save a copy first: the column 'content' contains"
                 + " the key and the value in a binary format. If you replace a deleted row with a corrected record, that record arrives"
                 + " after the later rows, even after those with the same key.";
     }
