@@ -294,7 +294,7 @@ final class CommitLoop {
             lane.stop(StopReason.of(
                     Kind.DUPLICATE_INSTANCE_NAME,
                     "Another running processor has the same instance name as this one (" + lane.settings.name
-                            + "). Give each processor of the group its own, or none",
+                            + "). Give each processor of the group its own instance name, or no name",
                     reason.cause()));
         }
     }

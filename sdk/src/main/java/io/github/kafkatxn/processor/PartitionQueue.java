@@ -142,11 +142,11 @@ final class PartitionQueue {
      */
     void takeReady(List<BufferedRecord> target, int limit) {
         int taken = 0;
-        boolean divided = false;
-        while (unsent != null && unsent.transformed && (taken < limit || divided)) {
+        boolean insideBatch = false;
+        while (unsent != null && unsent.transformed && (taken < limit || insideBatch)) {
             target.add(unsent);
             taken++;
-            divided = unsent.continued;
+            insideBatch = unsent.continued;
             unsent = unsent.next;
         }
     }

@@ -227,7 +227,8 @@ public final class ProcessorBuilder<P extends Processor> {
     /**
      * How long one call of a transform may take, default 5 minutes. After that the processor interrupts it, and the
      * attempt has failed. If it still runs 10 s after the interrupt (a database transform: 5 minutes after it), the
-     * processor stops.
+     * processor stops. The processor checks this timeout only periodically, so the interrupt can come later. If a call
+     * returns before that check, the timeout has no effect on it.
      *
      * <p>The transaction timeout does not limit a transform. But if a rebalance revokes a partition, the processor
      * waits only 30 s for its transforms, or a third of {@code max.poll.interval.ms} if that is shorter. It then

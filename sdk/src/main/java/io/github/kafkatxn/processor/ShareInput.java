@@ -273,7 +273,7 @@ final class ShareInput implements Input {
             BufferedRecord next = deliveredOften.removeFirst();
             if (!deliveredOften.isEmpty() && warnings.allows("delivered often")) {
                 LOG.warn(
-                        "{}: the broker has delivered {} {} times, so the lane processes it and {} other records one at"
+                        "{}: the delivery count of {} is {}, so the lane processes it and {} other records one at"
                                 + " a time. If a record reaches maxDeliveries={}, it becomes a dead letter. If restarts"
                                 + " have caused the deliveries, decrease max.poll.records",
                         lane,
@@ -395,11 +395,11 @@ final class ShareInput implements Input {
         }
     }
 
-    /** Removes records that this member has lost or will release. The group delivers them again. */
+    /** Removes records that this member has lost or will release. The group can deliver them again. */
     private void drop(Collection<BufferedRecord> records) throws InterruptedException {
         if (!records.isEmpty()) {
             LOG.warn(
-                    "{}: this member no longer processes {} of its records, because their locks have expired or "
+                    "{}: this member no longer processes {} of its records, for example because their locks have expired or "
                             + "will expire soon, or their commit is in doubt. The group can deliver them again",
                     lane,
                     records.size());
