@@ -36,6 +36,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -354,9 +355,10 @@ public final class Transaction<K, V> {
             if (exception instanceof TimeoutException && metadata.partition() != RecordMetadata.UNKNOWN_PARTITION) {
                 error = ErrorBuilder.withDetail(error, deliveryAdvice());
             }
-            // Many exceptions do not say in which topic a person must change something.
+            // Many exceptions do not say in which topic a person must change something. A missing ACL names
+            // its topics, and with transaction version 1 it also fails the records of other topics.
             fail(
-                    error.action() == Action.STOP
+                    error.action() == Action.STOP && !(error.cause() instanceof TopicAuthorizationException)
                             ? ErrorBuilder.withDetail(
                                     error, "The record belongs to the topic " + metadata.topic() + ".")
                             : error);

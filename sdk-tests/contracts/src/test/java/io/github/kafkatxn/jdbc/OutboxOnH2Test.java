@@ -301,7 +301,9 @@ class OutboxOnH2Test {
         assertThat(await().atMost(Shop.TIMEOUT)
                         .until(outbox::failure, Optional::isPresent)
                         .orElseThrow())
-                .hasMessageContainingAll("All later rows wait", "ACL Write");
+                .hasMessageContainingAll("All later rows wait", "ACL Write for [" + shop.payments.name() + "]")
+                // With transaction version 1, the records of permitted topics fail with the same exception.
+                .hasMessageNotContaining("The record belongs to");
         denial.remove();
     }
 

@@ -31,6 +31,7 @@ import org.apache.kafka.common.errors.InvalidTimestampException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -326,23 +327,26 @@ final class OutboxRelay {
         String change = error.cause() instanceof RecordTooLargeException
                 ? "Increase max.message.bytes of the topic."
                 : "If the rules of the topic are too strict, change them.";
-        if (missing) {
+        if (missing && error.cause().getCause() instanceof UnknownTopicOrPartitionException) {
+            change = "If the name of the topic is correct, create the topic.";
+        } else if (missing) {
             change =
                     "Check that the brokers are running and respond within max.block.ms; if they are slower, increase it."
                             + " If the record is correct, but its topic or partition does not exist, create the topic or add partitions.";
         } else if (message.contains(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
                 || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
             change = "Increase that property of the outbox in all instances.";
-        } else if (error.cause() instanceof TopicAuthorizationException) {
-            change = "If the name of the topic is correct, add the ACL Write for that topic.";
+        } else if (error.cause() instanceof TopicAuthorizationException denied) {
+            change = "Add the ACL Write for " + denied.unauthorizedTopics() + ", unless a topic name is wrong.";
         } else if (error.cause() instanceof InvalidTopicException) {
             change = "Kafka does not allow writes to this topic, for example because it is an internal topic.";
         } else if (error.cause() instanceof InvalidTimestampException) {
             change = "A timestamp must be in milliseconds since 1970. If the timestamp is correct, increase"
                     + " message.timestamp.before.max.ms or message.timestamp.after.max.ms of the topic.";
         }
-        if (error.description().endsWith("The record belongs to the topic " + name + ".")) {
-            return " The rejected record is the position of the relay, so do not delete rows. " + change;
+        if (isAboutPosition(error)) {
+            return " Kafka has rejected the record in which the relay stores its position, so do not delete rows. "
+                    + change;
         }
         if (error.cause() instanceof InvalidRecordException && record.key() == null) {
             change = "This record has no key. If the topic is compacted, the record is wrong. Changing the topic to"
@@ -353,6 +357,12 @@ final class OutboxRelay {
                 + " Delete the row only if its record is wrong or names the wrong topic, and save a copy first: the column 'content' contains"
                 + " the key and the value in a binary format. If you replace a deleted row with a corrected record, that record arrives"
                 + " after the later rows, even after those with the same key.";
+    }
+
+    private boolean isAboutPosition(TxnError error) {
+        return error.cause() instanceof TopicAuthorizationException denied
+                ? denied.unauthorizedTopics().contains(name)
+                : error.description().endsWith("The record belongs to the topic " + name + ".");
     }
 
     private void failed(Throwable cause) {
