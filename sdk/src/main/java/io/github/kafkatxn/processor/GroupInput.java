@@ -458,7 +458,7 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
                     "Another running member of the group " + settings.groupId
                             + " has the same group.instance.id="
                             + settings.consumerProperties(lane.number).get(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG)
-                            + ". Give each instance its own",
+                            + ". Give each instance its own group.instance.id",
                     e));
             return;
         }

@@ -391,7 +391,7 @@ final class Settings {
                 "read_uncommitted would process records of transactions that are aborted later");
         all.putIfAbsent(ConsumerConfig.RECEIVE_BUFFER_CONFIG, -1);
         // The consumer keeps a response of each broker in memory, in addition to the records of CommitQueue.
-        // The share is small, because other processors may use the same heap.
+        // This part of the heap is small, because other processors may use the same heap.
         long shareOfHeap = Runtime.getRuntime().maxMemory() / 128 / builder.lanes;
         all.putIfAbsent(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, (int)
                 Math.max(1 << 20, Math.min(ConsumerConfig.DEFAULT_FETCH_MAX_BYTES, shareOfHeap)));

@@ -273,7 +273,7 @@ final class ShareInput implements Input {
             BufferedRecord next = deliveredOften.removeFirst();
             if (!deliveredOften.isEmpty() && warnings.allows("delivered often")) {
                 LOG.warn(
-                        "{}: the delivery count of {} is {}, so the lane processes it and {} other records one at"
+                        "{}: the delivery count of {} is {}, so the lane processes this record and {} other records one at"
                                 + " a time. If a record reaches maxDeliveries={}, it becomes a dead letter. If restarts"
                                 + " have caused the deliveries, decrease max.poll.records",
                         lane,
