@@ -62,7 +62,10 @@ final class ConfigurationAdvice {
             if (operation == Operation.INIT) {
                 return "the permissions (Read on an input topic, Write on a dead-letter topic)";
             }
-            return "the permissions (" + (output ? "Write on the output topic)" : "Read on the input topic)");
+            // If the brokers create topics automatically, they report a missing topic as a missing ACL Create.
+            return output
+                    ? "the permissions (Write on the output topic; if that topic is missing, create it)"
+                    : "the permissions (Read on the input topic)";
         }
         return null;
     }

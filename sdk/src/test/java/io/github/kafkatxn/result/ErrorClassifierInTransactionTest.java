@@ -109,7 +109,7 @@ class ErrorClassifierInTransactionTest {
                         .withMessage("batch.size"),
                 row(SEND, Errors.TOPIC_AUTHORIZATION_FAILED, USABLE, INVALID_CONFIGURATION, STOP)
                         .withMessage(
-                                "abort an open transaction or close the producer, and change the permissions (Write on the output topic)"),
+                                "abort an open transaction or close the producer, and change the permissions (Write on the output topic; if that topic is missing, create it)"),
                 row(SEND, Errors.CLUSTER_AUTHORIZATION_FAILED, USABLE, INVALID_CONFIGURATION, STOP),
                 row(SEND, Errors.INVALID_TOPIC_EXCEPTION, USABLE, INVALID_CONFIGURATION, STOP)
                         .withMessage("change the name of the topic"),

@@ -301,7 +301,8 @@ class OutboxOnH2Test {
         assertThat(await().atMost(Shop.TIMEOUT)
                         .until(outbox::failure, Optional::isPresent)
                         .orElseThrow())
-                .hasMessageContainingAll("All later rows wait", "ACL Write for [" + shop.payments.name() + "]")
+                .hasMessageContainingAll(
+                        "All later rows wait", "topics [" + shop.payments.name() + "] exist", "ACL Write")
                 // With transaction version 1, the records of permitted topics fail with the same exception.
                 .hasMessageNotContaining("The record belongs to");
         denial.remove();

@@ -244,7 +244,7 @@ final class OutboxRelay {
                 lastHeartbeat = System.nanoTime();
             }
             if (failures > 0) {
-                LOG.info("{}: the relay works again", name);
+                LOG.info("{}: the relay continues after a failure", name);
                 failures = 0;
                 failure = null;
             }
@@ -337,7 +337,8 @@ final class OutboxRelay {
                 || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
             change = "Increase that property of the outbox in all instances.";
         } else if (error.cause() instanceof TopicAuthorizationException denied) {
-            change = "Add the ACL Write for " + denied.unauthorizedTopics() + ", unless a topic name is wrong.";
+            change = "Check that the topics " + denied.unauthorizedTopics() + " exist, and that the principal has the"
+                    + " ACL Write for them. If a topic is missing, but its name is correct, create it.";
         } else if (error.cause() instanceof InvalidTopicException) {
             change = "Kafka does not allow writes to this topic, for example because it is an internal topic.";
         } else if (error.cause() instanceof InvalidTimestampException) {
