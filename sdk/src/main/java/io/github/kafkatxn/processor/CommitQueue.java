@@ -406,10 +406,10 @@ final class CommitQueue {
     }
 
     /**
-     * Makes the next transactions small. The producers then send their outputs one by one. Used after a failure without
-     * a clear cause. A small transaction shows which record is invalid, and slow brokers need less time for it. The
-     * producer checks the age of such a transaction after each record, because sending the outputs of a few records can
-     * take longer than the transaction timeout.
+     * Makes the next transactions small. The producers then send the outputs of these transactions one by one. Used
+     * after a failure without a clear cause. A small transaction shows which record is invalid, and slow brokers need
+     * less time for it. The producer checks the age of such a transaction after each record, because sending the
+     * outputs of a few records can take longer than the transaction timeout.
      */
     synchronized void useSmallTransactions() {
         maxTransaction = SMALL_TRANSACTION;

@@ -297,9 +297,9 @@ final class Settings {
         if (!properties.containsKey(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
                 && !properties.containsKey(ProducerConfig.BATCH_SIZE_CONFIG)) {
             // A producer keeps all buffers that it has used, one for each output partition.
-            long shareOfHeap = Runtime.getRuntime().maxMemory() / 8 / (2L * builder.lanes);
+            long partOfHeap = Runtime.getRuntime().maxMemory() / 8 / (2L * builder.lanes);
             properties.putIfAbsent(
-                    ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(2L << 20, Math.min(8L << 20, shareOfHeap)));
+                    ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(2L << 20, Math.min(8L << 20, partOfHeap)));
         }
         properties.putIfAbsent(ProducerConfig.SEND_BUFFER_CONFIG, -1);
         // Set linger.ms first, because addShortTransactionTimeout reads it.
@@ -392,9 +392,9 @@ final class Settings {
         all.putIfAbsent(ConsumerConfig.RECEIVE_BUFFER_CONFIG, -1);
         // The consumer keeps a response of each broker in memory, in addition to the records of CommitQueue.
         // This part of the heap is small, because other processors may use the same heap.
-        long shareOfHeap = Runtime.getRuntime().maxMemory() / 128 / builder.lanes;
+        long partOfHeap = Runtime.getRuntime().maxMemory() / 128 / builder.lanes;
         all.putIfAbsent(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, (int)
-                Math.max(1 << 20, Math.min(ConsumerConfig.DEFAULT_FETCH_MAX_BYTES, shareOfHeap)));
+                Math.max(1 << 20, Math.min(ConsumerConfig.DEFAULT_FETCH_MAX_BYTES, partOfHeap)));
         // One poll can exceed the memory limits of CommitQueue by this many records.
         all.putIfAbsent(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1_000);
         return all;

@@ -298,7 +298,10 @@ public final class Transaction<K, V> {
         return core.settings.transactionalId();
     }
 
-    /** Keeps the first failure. Only the error of an invalid record can replace that of a good record in its batch. */
+    /**
+     * Keeps the first failure. But if a good record has failed because of an invalid one, the error of the invalid
+     * record replaces it.
+     */
     TxnError fail(TxnError error) {
         TxnError explained = withAge(error);
         boolean ofInvalidRecord = error.recordLevel() && !isCausedByAnotherRecord(error);
@@ -355,8 +358,9 @@ public final class Transaction<K, V> {
             if (exception instanceof TimeoutException && metadata.partition() != RecordMetadata.UNKNOWN_PARTITION) {
                 error = ErrorBuilder.withDetail(error, deliveryAdvice());
             }
-            // Many exceptions do not say in which topic a person must change something. A missing ACL names
-            // its topics, and with transaction version 1 it also fails the records of other topics.
+            // Many exceptions do not say in which topic a person must change something. A TopicAuthorizationException
+            // already names the denied topics. With transaction version 1, the records of other topics fail with it
+            // too.
             fail(
                     error.action() == Action.STOP && !(error.cause() instanceof TopicAuthorizationException)
                             ? ErrorBuilder.withDetail(
@@ -489,7 +493,10 @@ public final class Transaction<K, V> {
         return earlierFailure.recordLevel() ? afterInvalidRecord(earlierFailure) : earlierFailure;
     }
 
-    /** The error of the invalid record would tell the application to skip this record too. */
+    /**
+     * {@return the error for a later record} With the error of the invalid record, the application would skip the later
+     * one too.
+     */
     private static TxnError afterInvalidRecord(TxnError invalid) {
         return new TxnError(
                 Operation.SEND,
