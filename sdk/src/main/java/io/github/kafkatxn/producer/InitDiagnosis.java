@@ -77,7 +77,8 @@ final class InitDiagnosis {
 
     private static InitDiagnosis ask(ProducerSettings settings, Deadline call, boolean timedOut) {
         Object servers = settings.properties().get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
-        Deadline deadline = call.within(LIMIT);
+        // A deadline of its own, because a timeout message names the whole duration of its deadline.
+        Deadline deadline = Deadline.in(call.within(LIMIT).remaining());
         try {
             Admin admin = Admin.create(adminProperties(settings, deadline));
             try {
@@ -167,8 +168,11 @@ final class InitDiagnosis {
         String maximum = value(config, MAX_TIMEOUT);
         String text = maximum != null && timeout <= Long.parseLong(maximum)
                 ? ""
-                : " transaction.timeout.ms=" + timeout + " must not exceed the brokers' " + MAX_TIMEOUT
-                        + (maximum == null ? "" : "=" + maximum) + ".";
+                : maximum == null
+                        ? " Also check that transaction.timeout.ms=" + timeout + " does not exceed the brokers' "
+                                + MAX_TIMEOUT + "."
+                        : " transaction.timeout.ms=" + timeout + " must not exceed the brokers' " + MAX_TIMEOUT + "="
+                                + maximum + ".";
         String replicas = value(config, REPLICATION);
         String inSync = value(config, IN_SYNC);
         if (replicas != null && !hasCoordinator) {

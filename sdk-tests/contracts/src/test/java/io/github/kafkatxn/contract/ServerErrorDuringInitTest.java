@@ -13,11 +13,12 @@ import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A broker returns UNKNOWN_SERVER_ERROR during {@code init()}. In most cases the error is temporary. */
+/** A broker returns UNKNOWN_SERVER_ERROR or no response during {@code init()}. In most cases this is temporary. */
 @Timeout(180)
 @WithKafka
 class ServerErrorDuringInitTest {
@@ -31,6 +32,17 @@ class ServerErrorDuringInitTest {
             producer.init().orElseThrow();
 
             producer.beginTransaction().orElseThrow().commit().orElseThrow();
+        }
+    }
+
+    @Test
+    void theDiagnosisDoesNotClaimToHaveWaitedForTheWholeCall(ReferenceCluster cluster) {
+        cluster.faults().on(ApiKey.FIND_COORDINATOR).everyTime().hold();
+        try (TransactionalProducer<String, String> producer =
+                createProducer(cluster, settings -> settings.callTimeout(Duration.ofSeconds(4)))) {
+            assertThat(error(producer.init()).message())
+                    .contains("within 3000 ms")
+                    .doesNotContain("within 4000 ms");
         }
     }
 
