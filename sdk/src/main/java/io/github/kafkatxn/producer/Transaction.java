@@ -99,8 +99,7 @@ public final class Transaction<K, V> {
      * {@code max.block.ms} for metadata and for free memory.
      *
      * <p>Throws no exception. If a record cannot be sent, the transaction can only be aborted. Later records are then
-     * rejected, because a record that is sent again could be written twice. A record of another thread, or of a
-     * callback, is rejected too.
+     * rejected. A record of another thread, or of a callback, is rejected too.
      *
      * @param record the record
      * @param callback called exactly once, as by {@code KafkaProducer}; null for none. Runs on the client's I/O thread,
@@ -300,7 +299,7 @@ public final class Transaction<K, V> {
 
     /**
      * Keeps the first failure. But if a good record has failed because of an invalid one, the error of the invalid
-     * record replaces it.
+     * record replaces that failure.
      */
     TxnError fail(TxnError error) {
         TxnError explained = withAge(error);
@@ -494,8 +493,8 @@ public final class Transaction<K, V> {
     }
 
     /**
-     * {@return the error for a later record} With the error of the invalid record, the application would skip the later
-     * one too.
+     * {@return the error for a later record} If it were the error of the invalid record, the application would skip the
+     * later one too.
      */
     private static TxnError afterInvalidRecord(TxnError invalid) {
         return new TxnError(

@@ -226,7 +226,8 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
      * callback. A failure changes nothing: an open transaction can still be committed.
      *
      * <p>If the client does not know the topic yet, this asks a broker and waits for at most {@code max.block.ms}. The
-     * broker creates a missing topic if its {@code auto.create.topics.enable} allows that. An interrupt ends the wait.
+     * broker creates a missing topic if its {@code auto.create.topics.enable} and the ACLs allow that. An interrupt
+     * ends the wait.
      *
      * @param topic its name
      * @return the partitions. For a topic that does not exist, a failure with {@code RETRY_CALL}, whose cause has an

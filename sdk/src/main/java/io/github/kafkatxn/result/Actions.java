@@ -11,8 +11,8 @@ import io.github.kafkatxn.result.ErrorClassifier.Condition;
 /**
  * Chooses the {@link Action} from the operation, the kind of exception and the state of the producer.
  *
- * <p>Two rules apply to every line. The caller never replays a batch while the coordinator may still have applied its
- * commit. And no action makes the caller loop. {@code ABORT_AND_REPLAY} is safe, because the coordinator rejects an
+ * <p>Two rules apply to every decision. The caller never replays a batch while the coordinator may still have applied
+ * its commit. And no action makes the caller loop. {@code ABORT_AND_REPLAY} is safe, because the coordinator rejects an
  * abort of a committed transaction.
  */
 final class Actions {

@@ -62,7 +62,7 @@ final class ConfigurationAdvice {
             if (operation == Operation.INIT) {
                 return "the permissions (Read on an input topic, Write on a dead-letter topic)";
             }
-            // If the brokers create topics automatically, they report a missing topic as a missing ACL Create.
+            // Without the ACL Create, brokers that create topics automatically report a missing topic with this error.
             return output
                     ? "the permissions (Write on the output topic; if that topic is missing, create it)"
                     : "the permissions (Read on the input topic)";
