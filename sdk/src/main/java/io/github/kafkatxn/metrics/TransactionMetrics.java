@@ -91,7 +91,7 @@ import org.apache.kafka.common.TopicPartition;
  * <tr><td>{@code kafka.txn.in.doubt}</td><td>counter</td><td></td>
  * <td>transactions whose first commit had a late response, or an error that did not show the outcome</td></tr>
  * <tr><td>{@code kafka.txn.in.doubt.settled}</td><td>counter</td><td>{@code settlement}</td>
- * <td>their outcomes, as far as they are known; see {@link ProcessorListener.Settlement}</td></tr>
+ * <td>their outcomes, as far as they are known; see {@link ProcessorListener.Settlement}. In a pool, this meter misses an outcome that arrives just at the deadline</td></tr>
  * </tbody>
  * </table>
  *

@@ -77,7 +77,7 @@ final class InitDiagnosis {
 
     private static InitDiagnosis ask(ProducerSettings settings, Deadline call, boolean timedOut) {
         Object servers = settings.properties().get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
-        // A deadline of its own, because a timeout message names the whole duration of its deadline.
+        // Use a new deadline, so that a timeout message names only the wait of the diagnosis.
         Deadline deadline = Deadline.in(call.within(LIMIT).remaining());
         try {
             Admin admin = Admin.create(adminProperties(settings, deadline));
@@ -169,7 +169,7 @@ final class InitDiagnosis {
         String text = maximum != null && timeout <= Long.parseLong(maximum)
                 ? ""
                 : maximum == null
-                        ? " Also check that transaction.timeout.ms=" + timeout + " does not exceed the brokers' "
+                        ? " Check that transaction.timeout.ms=" + timeout + " does not exceed the brokers' "
                                 + MAX_TIMEOUT + "."
                         : " transaction.timeout.ms=" + timeout + " must not exceed the brokers' " + MAX_TIMEOUT + "="
                                 + maximum + ".";

@@ -99,7 +99,7 @@ public final class Transaction<K, V> {
      * {@code max.block.ms} for metadata and for free memory.
      *
      * <p>Throws no exception. If a record cannot be sent, the transaction can only be aborted. Later records are then
-     * rejected. A record of another thread, or of a callback, is rejected too.
+     * rejected. A record that another thread or a callback sends is rejected too.
      *
      * @param record the record
      * @param callback called exactly once, as by {@code KafkaProducer}; null for none. Runs on the client's I/O thread,
@@ -116,7 +116,7 @@ public final class Transaction<K, V> {
         TxnError refused = sendRefusal();
         if (refused != null) {
             if (!core.isCurrent(this) || failure.get() == null) {
-                // A processor can close its producer during a send, and its user cannot create a new one.
+                // Omit the advice to create a producer, because the user of a processor cannot follow it.
                 String why = core.state() == ProducerState.CLOSED ? refused.description() : refused.message();
                 // Applications often ignore the future, and a running commit does not report this record.
                 LOG.warn("{}: a record for {} was not sent: {}", transactionalId(), record.topic(), why);

@@ -231,7 +231,9 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
      *
      * @param topic its name
      * @return the partitions. For a topic that does not exist, a failure with {@code RETRY_CALL}, whose cause has an
-     *     {@code UnknownTopicOrPartitionException} as its own cause: the call succeeds once the topic has been created
+     *     {@code UnknownTopicOrPartitionException} as its own cause: the call succeeds once the topic has been created.
+     *     But if the brokers create topics automatically, and the principal lacks the ACL Create, the action is
+     *     {@code STOP}
      */
     public TxnResult<List<PartitionInfo>> partitionsFor(String topic) {
         ProducerCore<K, V> c = core;

@@ -12,9 +12,9 @@ public enum Action {
      * Abort the transaction, seek the partitions that are still assigned to their committed offsets, and continue with
      * the same producer. If a partition has no committed offset, seek to the first record that you have read from it.
      *
-     * <p>{@code TransactionalProducer} also returns this action if an output topic or partition is missing, because the
-     * client reports only a timeout. Each replay then fails until you create it or correct the record. So log each
-     * error, and alert if it repeats.
+     * <p>{@code TransactionalProducer} usually also returns this action if an output topic or partition is missing,
+     * because the client reports only a timeout. Each replay then fails until you create it or correct the record. So
+     * log each error, and alert if it repeats.
      *
      * <p>A share consumer cannot seek. If you have called {@code acknowledgementsForTransaction()}, call
      * {@code takeBack}. Then process the same records in the next transaction, before the next poll. The member has
