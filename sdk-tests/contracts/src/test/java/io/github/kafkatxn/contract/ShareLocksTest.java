@@ -131,7 +131,7 @@ class ShareLocksTest {
                         .on(topics.input(), topics.copy()));
 
                 eventually("the error")
-                        .until(() -> !log.lines("the dead letters of [" + topics.partition(0) + " offset 0]")
+                        .until(() -> !log.lines("[" + topics.partition(0) + " offset 0], so their dead letters")
                                 .isEmpty());
             } finally {
                 renewals.remove();
