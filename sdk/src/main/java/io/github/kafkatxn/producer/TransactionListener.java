@@ -66,8 +66,8 @@ public interface TransactionListener {
 
     /**
      * A commit was not answered within its deadline; the transaction is still pending. In a pool, the thread that
-     * called {@link TransactionPool#run} also calls this method, if it stops waiting during the commit. That call can
-     * come just after {@link #onEnd}, because another thread commits.
+     * called {@link TransactionPool#run} also calls this method, if it stops waiting during the commit. This method can
+     * then be called just after {@link #onEnd}, because another thread commits.
      *
      * @param transactionalId the producer's id
      * @param error the error that the commit returned
