@@ -7,6 +7,7 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.Topic;
 import java.time.Duration;
@@ -36,11 +37,9 @@ class SlowRenewalTest {
         CountDownLatch timedOut = new CountDownLatch(1);
 
         try (CapturedLog log = new CapturedLog();
-                var processor = ShareProcessor.builder(kafka.bootstrapServers(), "renewal")
-                        .atLeastOnce()
+                var processor = builder(kafka, "renewal")
                         // Then commitSync times out after the lock duration, before the request does.
                         .consumerProperty("request.timeout.ms", 60_000)
-                        .deadLetterTopic("dead")
                         .on(IN, (record, outputs) -> {
                             timedOut.await();
                             outputs.send(OUT, null, record.value());
@@ -66,10 +65,8 @@ class SlowRenewalTest {
         kafka.faults().on(ApiKey.SHARE_ACKNOWLEDGE).once().delayAnswer(Duration.ofSeconds(11));
 
         try (CapturedLog log = new CapturedLog();
-                var processor = ShareProcessor.builder(kafka.bootstrapServers(), "slow")
-                        .atLeastOnce()
+                var processor = builder(kafka, "slow")
                         .consumerProperty("request.timeout.ms", 60_000)
-                        .deadLetterTopic("dead")
                         .on(IN, (record, outputs) -> outputs.send(OUT, null, record.value()))
                         .build()) {
             processor.start();
@@ -97,10 +94,8 @@ class SlowRenewalTest {
         kafka.faults().on(ApiKey.SHARE_ACKNOWLEDGE).everyTime().delay(Duration.ofSeconds(1));
 
         try (CapturedLog log = new CapturedLog();
-                var processor = ShareProcessor.builder(kafka.bootstrapServers(), "busy")
-                        .atLeastOnce()
+                var processor = builder(kafka, "busy")
                         .consumerProperty("max.poll.records", 140)
-                        .deadLetterTopic("dead")
                         .on(IN, (record, outputs) -> {
                             Thread.sleep(100); // All records together take longer than their locks.
                             outputs.send(OUT, null, record.value());
@@ -134,5 +129,11 @@ class SlowRenewalTest {
                     .all()
                     .get();
         }
+    }
+
+    private static ProcessorBuilder<ShareProcessor> builder(ReferenceCluster kafka, String groupId) {
+        return ShareProcessor.builder(kafka.bootstrapServers(), groupId)
+                .atLeastOnce()
+                .deadLetterTopic("dead");
     }
 }

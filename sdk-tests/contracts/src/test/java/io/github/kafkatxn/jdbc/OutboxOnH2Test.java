@@ -277,8 +277,7 @@ class OutboxOnH2Test {
         Outbox outbox = shop.outbox(shop.database);
         shop.send(outbox, List.of("a"));
         shop.valuesUntil(shop.payments, "a");
-        FaultRule rejection =
-                kafka.faults().on(ApiKey.PRODUCE).topic(shop.name).everyTime().answerWith(error);
+        FaultRule rejection = rejectRecords(kafka, shop.name, error);
         shop.send(outbox, List.of("b"));
 
         assertThat(await().atMost(Shop.TIMEOUT)
@@ -290,11 +289,7 @@ class OutboxOnH2Test {
 
     @Test
     void theRelayAdvisesAnAclForATopicThatItMayNotWrite(ReferenceCluster kafka) throws Exception {
-        FaultRule denial = kafka.faults()
-                .on(ApiKey.PRODUCE)
-                .topic(shop.payments.name())
-                .everyTime()
-                .answerWith(Errors.TOPIC_AUTHORIZATION_FAILED);
+        FaultRule denial = rejectRecords(kafka, shop.payments.name(), Errors.TOPIC_AUTHORIZATION_FAILED);
         Outbox outbox = shop.outbox(shop.database);
         shop.send(outbox, List.of("a"));
 
@@ -582,11 +577,7 @@ class OutboxOnH2Test {
 
     @Test
     void aFailureRemainsWhileAnotherRelayTriesTheSameRow(ReferenceCluster kafka) throws Exception {
-        FaultRule rejected = kafka.faults()
-                .on(ApiKey.PRODUCE)
-                .topic(shop.payments.name())
-                .everyTime()
-                .answerWith(Errors.INVALID_RECORD);
+        FaultRule rejected = rejectRecords(kafka, shop.payments.name(), Errors.INVALID_RECORD);
         AtomicInteger commits = new AtomicInteger();
         Outbox outbox = shop.outbox(shop.database(
                 ObservedDataSource.of(shop.pool, step -> commits.addAndGet(step.equals("after commit") ? 1 : 0))));
@@ -665,5 +656,9 @@ class OutboxOnH2Test {
             shop.send(outbox, List.of("a"));
             shop.awaitEmpty("outbox");
         }
+    }
+
+    private static FaultRule rejectRecords(ReferenceCluster kafka, String topic, Errors error) {
+        return kafka.faults().on(ApiKey.PRODUCE).topic(topic).everyTime().answerWith(error);
     }
 }
