@@ -166,13 +166,14 @@ final class InitDiagnosis {
     private static String describe(@Nullable Config config, ProducerSettings settings, boolean hasCoordinator) {
         long timeout = settings.transactionTimeout().toMillis();
         String maximum = value(config, MAX_TIMEOUT);
-        String text = maximum != null && timeout <= Long.parseLong(maximum)
-                ? ""
-                : maximum == null
-                        ? " Check that transaction.timeout.ms=" + timeout + " does not exceed the brokers' "
-                                + MAX_TIMEOUT + "."
-                        : " transaction.timeout.ms=" + timeout + " must not exceed the brokers' " + MAX_TIMEOUT + "="
-                                + maximum + ".";
+        String text = "";
+        if (maximum == null) {
+            text = " Check that transaction.timeout.ms=" + timeout + " does not exceed the brokers' " + MAX_TIMEOUT
+                    + ".";
+        } else if (timeout > Long.parseLong(maximum)) {
+            text = " transaction.timeout.ms=" + timeout + " must not exceed the brokers' " + MAX_TIMEOUT + "=" + maximum
+                    + ".";
+        }
         String replicas = value(config, REPLICATION);
         String inSync = value(config, IN_SYNC);
         if (replicas != null && !hasCoordinator) {
