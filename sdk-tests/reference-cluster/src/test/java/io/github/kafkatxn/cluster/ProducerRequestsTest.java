@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
@@ -17,6 +18,7 @@ import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,6 +30,23 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 @SuppressWarnings("FutureReturnValueIgnored") // Whether a record was delivered comes with the commit.
 class ProducerRequestsTest extends SingleProducerSetup {
+    @Test
+    void aNodeRestartsAfterAProducerHasTriedToWriteToTheTransactionLog() {
+        ReferenceCluster cluster = start(2);
+        try (KafkaProducer<String, String> producer = producer(cluster)) {
+            producer.beginTransaction();
+            assertThat(producer.send(new ProducerRecord<>("__transaction_state", 0, null, "a")))
+                    .failsWithin(Duration.ofSeconds(60));
+            producer.abortTransaction();
+        }
+        assertThat(read(cluster)).isEmpty();
+
+        cluster.stopNode(0);
+        cluster.startNode(0);
+
+        assertThat(read(cluster)).isEmpty();
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
     void nextTransactionWaitsForTheMarkersOfThePreviousOne(int transactionVersion) throws Exception {

@@ -65,6 +65,10 @@ public final class TransactionLog {
     static Map<String, TransactionMetadata> read(PartitionLog log) {
         Map<String, TransactionMetadata> states = new LinkedHashMap<>();
         for (RecordBatch batch : log.batches()) {
+            // A producer that has tried to write to this topic leaves an abort marker.
+            if (batch.isControlBatch()) {
+                continue;
+            }
             for (Record record : batch) {
                 String id = transactionalId(record);
                 if (record.hasValue()) {
