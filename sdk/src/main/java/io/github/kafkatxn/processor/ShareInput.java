@@ -456,7 +456,9 @@ final class ShareInput implements Input {
     public @Nullable TxnError addToTransaction(Transaction<?, ?> transaction, TransactionContents batch)
             throws InterruptedException {
         if (lane.guarantee() == Guarantee.AT_LEAST_ONCE) {
-            return batch.hasLostPartition() ? error(lockExpired()) : null;
+            return batch.hasLostPartition()
+                    ? ErrorClassifier.classify(Operation.COMMIT, lockLost(), Condition.USABLE)
+                    : null;
         }
         try {
             ShareGroupMetadata member = runOnLaneThread(() -> acknowledgeInTransaction(batch));
@@ -472,7 +474,7 @@ final class ShareInput implements Input {
 
     private ShareGroupMetadata acknowledgeInTransaction(TransactionContents batch) {
         if (batch.hasLostPartition()) {
-            throw lockExpired();
+            throw lockLost();
         }
         for (BufferedRecord record : batch.records) {
             consumer.acknowledge(record.input, typeOf(record));
@@ -483,8 +485,8 @@ final class ShareInput implements Input {
         return consumer.shareGroupMetadata().orElseThrow();
     }
 
-    private static InvalidRecordStateException lockExpired() {
-        return new InvalidRecordStateException("the lock of a record has expired before its transaction was committed");
+    private static InvalidRecordStateException lockLost() {
+        return new InvalidRecordStateException("the lock of a record has expired or could not be renewed");
     }
 
     @Override
@@ -544,7 +546,7 @@ final class ShareInput implements Input {
             return;
         }
         LOG.warn(
-                "{}: the outputs of {} records may exist twice. The first record is {}. Reason: {}",
+                "{}: the outputs of {} of its records may exist twice. The first record is {}. Reason: {}",
                 lane,
                 records.size(),
                 records.get(0),
@@ -581,7 +583,7 @@ final class ShareInput implements Input {
             });
         } catch (ExecutionException e) {
             LOG.warn(
-                    "{}: could not release {} records. The group delivers them again at the latest when their locks expire. Reason: {}",
+                    "{}: could not release {} of its records. The group delivers them again at the latest when their locks expire. Reason: {}",
                     lane,
                     batch.records.size(),
                     String.valueOf(e.getCause()));

@@ -19,10 +19,11 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
 
-/** A broker responds late when a share processor renews a lock or acknowledges a record. */
+/** A broker responds late or with an error when a share processor renews a lock or acknowledges a record. */
 @WithKafka
 class SlowRenewalTest {
     private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
@@ -54,6 +55,32 @@ class SlowRenewalTest {
 
             assertThat(processor.stopReason()).isEmpty();
             eventually("the output").until(() -> !kafka.records("out").isEmpty());
+        }
+    }
+
+    @Test
+    void aFailedRenewalIsNotReportedAsAnExpiredLock(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1", "dead:1");
+        kafka.configureShareGroup("failing");
+        kafka.produce("in", null, "a");
+        kafka.faults().on(ApiKey.SHARE_ACKNOWLEDGE).once().answerWith(Errors.UNKNOWN_SERVER_ERROR);
+        FaultRule output = kafka.faults().on(ApiKey.PRODUCE).topic("out").once().hold();
+
+        try (CapturedLog log = new CapturedLog();
+                var processor = builder(kafka, "failing")
+                        // Then the lane renews the lock long before it expires.
+                        .consumerProperty("max.poll.interval.ms", 6_000)
+                        .on(IN, (record, outputs) -> outputs.send(OUT, null, record.value()))
+                        .build()) {
+            processor.start();
+            eventually("the lost record")
+                    .until(() -> !log.lines("no longer processes").isEmpty());
+            output.remove();
+            eventually("the abort").until(() -> !log.lines("was not committed").isEmpty());
+
+            assertThat(log.lines("was not committed").get(0))
+                    .contains("commit failed", "could not be renewed")
+                    .doesNotContain("may have been committed");
         }
     }
 
