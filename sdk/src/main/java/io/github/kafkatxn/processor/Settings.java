@@ -221,6 +221,10 @@ final class Settings {
                 request > wait || number(parsed, ConsumerConfig.FETCH_MIN_BYTES_CONFIG) <= 1,
                 "request.timeout.ms=" + request + " must be above fetch.max.wait.ms=" + wait
                         + ". Otherwise each fetch times out until the broker has at least fetch.min.bytes of new records");
+        require(
+                !List.of().equals(parsed.get(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG))
+                        || "consumer".equalsIgnoreCase((String) parsed.get(ConsumerConfig.GROUP_PROTOCOL_CONFIG)),
+                "partition.assignment.strategy must name at least one class, or must not be set");
         ProducerSettings producer = producer(builder);
         Object servers = builder.consumerProperties.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG);
         Object producerServers = builder.producerProperties.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG);

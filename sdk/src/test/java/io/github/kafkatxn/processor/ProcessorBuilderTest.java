@@ -66,6 +66,10 @@ class ProcessorBuilderTest {
                         builder(servers).clientProperty("connections.max.idle.ms", Long.MAX_VALUE), "or -1 to keep"),
                 Arguments.of(builder(servers).producerProperty("send.buffer.bytes", 0), "at least 1, or -1"),
                 Arguments.of(builder(servers).producerProperty("linger.ms", 2_000_000_000), "at most 1073741823"),
+                Arguments.of(
+                        builder(servers).consumerProperty("partition.assignment.strategy", ""), "at least one class"),
+                Arguments.of(
+                        builder(servers).producerProperty("metadata.recovery.rebootstrap.trigger.ms", 0), "at least 1"),
                 Arguments.of(builder(servers).maxDeliveries(3), "maxAttempts"),
                 Arguments.of(builder(servers).producerProperty("transaction.timeout.ms", "30s"), "without a unit"),
                 Arguments.of(builder(servers).commitInterval(Duration.ofSeconds(-1)), "from 0 to 5000 ms"),

@@ -14,6 +14,7 @@ import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -77,8 +78,8 @@ public final class PropertyChecks {
     }
 
     /**
-     * Rejects socket buffers of 0 bytes. Kafka accepts the value, but the thread of a client ends at its first
-     * connection. Also rejects a {@code connections.max.idle.ms} of 0, or one so large that it can overflow.
+     * Rejects values that Kafka accepts, but with which a client cannot keep a connection. Examples are socket buffers
+     * of 0 bytes, and a {@code connections.max.idle.ms} so large that it can overflow.
      *
      * @param properties the properties of a client, with resolved variables
      * @throws IllegalArgumentException if a client could not keep a connection
@@ -90,12 +91,20 @@ public final class PropertyChecks {
             throw new IllegalArgumentException("connections.max.idle.ms=" + idle
                     + " must be from 1 to 999999999999, or -1 to keep idle connections open");
         }
+        String trigger = CommonClientConfigs.METADATA_RECOVERY_REBOOTSTRAP_TRIGGER_MS_CONFIG;
+        if (isZero(properties.get(trigger))) {
+            throw new IllegalArgumentException(trigger + "=0 must be at least 1");
+        }
         for (String name : List.of(CommonClientConfigs.SEND_BUFFER_CONFIG, CommonClientConfigs.RECEIVE_BUFFER_CONFIG)) {
-            if (String.valueOf(properties.get(name)).trim().equals("0")) {
+            if (isZero(properties.get(name))) {
                 throw new IllegalArgumentException(
                         name + "=0 must be at least 1, or -1 for the default of the operating system");
             }
         }
+    }
+
+    private static boolean isZero(@Nullable Object value) {
+        return String.valueOf(value).trim().equals("0");
     }
 
     private static boolean hasPort(String server) {
