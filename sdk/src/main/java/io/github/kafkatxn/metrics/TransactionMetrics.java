@@ -92,8 +92,7 @@ import org.apache.kafka.common.TopicPartition;
  * <td>transactions whose first commit had a late response, or an error that did not show the outcome</td></tr>
  * <tr><td>{@code kafka.txn.in.doubt.settled}</td><td>counter</td><td>{@code settlement}</td>
  * <td>their outcomes, as far as they are known; see {@link ProcessorListener.Settlement}.
- * If a commit ends just as {@code TransactionPool.run} times out, possibly only {@code kafka.txn.in.doubt} counts it.
- * So the two meters can differ permanently</td></tr>
+ * If a commit ends just as {@code TransactionPool.run} times out, this meter can miss the outcome</td></tr>
  * </tbody>
  * </table>
  *

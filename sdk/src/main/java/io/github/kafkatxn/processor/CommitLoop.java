@@ -288,8 +288,8 @@ final class CommitLoop {
     }
 
     private void stopIfNameIsInUse(TxnError reason) {
-        // An instance with the same name fences both producers of a lane. Only the first producer counts this, and
-        // before it is replaced. Otherwise both instances could stop.
+        // An instance with the same name fences both producers of a lane. Only the first producer counts the
+        // fencing. It does so before the lane replaces it, so that the two instances do not both stop.
         if (number == 0 && lane.settings.named && isFenced(reason) && fencings.isTooOften()) {
             lane.stop(StopReason.of(
                     Kind.DUPLICATE_INSTANCE_NAME,

@@ -32,7 +32,7 @@ final class FailedRecordTracker {
     private static final Duration FIRST_RETRY = Duration.ofMillis(10);
     private static final Duration LONGEST_RETRY = Duration.ofSeconds(1);
 
-    /** If no record succeeds, the cause may be a temporary failure of another system. */
+    /** The shortest wait before a third or later attempt. It lets another system recover from a short failure. */
     private static final Duration RETRY_WITHOUT_SUCCESS = Duration.ofMillis(300);
 
     private static final Duration FIRST_OUTAGE_RETRY = Duration.ofMillis(50);

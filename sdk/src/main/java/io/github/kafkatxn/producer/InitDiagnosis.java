@@ -50,7 +50,7 @@ final class InitDiagnosis {
     }
 
     /** {@return the part of the call timeout that is reserved for this diagnosis} */
-    static Duration share(Duration callTimeout) {
+    static Duration reservedTime(Duration callTimeout) {
         Duration quarter = callTimeout.dividedBy(4);
         return quarter.compareTo(LIMIT) < 0 ? quarter : LIMIT;
     }
@@ -101,7 +101,8 @@ final class InitDiagnosis {
                 .thenCompose(nodes -> configOf(admin, nodes.iterator().next()))
                 .toCompletableFuture();
         CoordinatorLookup.Result coordinator = coordinator(settings, deadline);
-        TransactionDescription previous = coordinator.found() ? ending(admin, settings, deadline) : null;
+        TransactionDescription previous =
+                coordinator.found() ? transactionAwaitingMarkers(admin, settings, deadline) : null;
         if (previous != null) {
             return new InitDiagnosis(
                     "The previous transaction of " + settings.transactionalId() + " is still in the state "
@@ -135,7 +136,8 @@ final class InitDiagnosis {
      * {@return the transaction of the id if it waits for markers; otherwise null} The id must have a coordinator,
      * because the admin client repeats its lookup without a pause.
      */
-    private static @Nullable TransactionDescription ending(Admin admin, ProducerSettings settings, Deadline deadline) {
+    private static @Nullable TransactionDescription transactionAwaitingMarkers(
+            Admin admin, ProducerSettings settings, Deadline deadline) {
         String id = settings.transactionalId();
         TransactionDescription transaction =
                 get(admin.describeTransactions(List.of(id)).description(id), deadline);

@@ -493,8 +493,8 @@ public final class Transaction<K, V> {
     }
 
     /**
-     * {@return the error for a later record} If it were the error of the invalid record, the application would skip the
-     * later one too.
+     * {@return the error for a later record} That record gets its own error, so that the application does not skip it
+     * as invalid.
      */
     private static TxnError afterInvalidRecord(TxnError invalid) {
         return new TxnError(

@@ -65,9 +65,9 @@ public interface TransactionListener {
     default void onEnd(String transactionalId, Outcome outcome, TransactionStats stats, Optional<TxnError> error) {}
 
     /**
-     * A commit was not answered within its deadline; the transaction is still pending. In a pool, the thread that
-     * called {@link TransactionPool#run} also calls this method, if it stops waiting during the commit. This method can
-     * then be called just after {@link #onEnd}, because another thread commits.
+     * The outcome of a commit was not known at its deadline. In a pool, the thread that called
+     * {@link TransactionPool#run} also calls this method, if it stops waiting during the commit. This method can then
+     * be called just after {@link #onEnd}, because the commit runs on a thread of the pool.
      *
      * @param transactionalId the producer's id
      * @param error the error that the commit returned

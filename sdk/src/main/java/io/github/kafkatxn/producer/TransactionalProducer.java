@@ -342,7 +342,7 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
         waitsForMarkers = false;
         ProducerCore<K, V> current = first;
         // The remaining time is for InitDiagnosis, if no broker answers.
-        Deadline answer = deadline.earlier(InitDiagnosis.share(settings.callTimeout()));
+        Deadline answer = deadline.earlier(InitDiagnosis.reservedTime(settings.callTimeout()));
         RuntimeException failure =
                 current.calls.untilAnswered(Operation.INIT, answer, current.client::initTransactions);
         IntervalFunction backoff = IntervalFunction.ofExponentialRandomBackoff(100, 2, 0.2, 2_000);

@@ -69,7 +69,7 @@ record PositionTopic(String name, Map<String, Object> client) {
         }
     }
 
-    /** With Kafka's default of one replica, each restart of that broker would stop the relay. */
+    /** With Kafka's default of one replica, a restart of the broker with that replica would stop the relay. */
     private void create(Admin admin) throws InterruptedException, ExecutionException {
         int usual = admin.createTopics(Set.of(topic(Optional.empty())), new CreateTopicsOptions().validateOnly(true))
                 .replicationFactor(name)
