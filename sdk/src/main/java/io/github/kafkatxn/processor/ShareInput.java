@@ -397,13 +397,17 @@ final class ShareInput implements Input {
 
     /** Removes records that this member has lost or will release. The group can deliver them again. */
     private void drop(Collection<BufferedRecord> records) throws InterruptedException {
-        if (!records.isEmpty()) {
+        List<BufferedRecord> unreported =
+                records.stream().filter(record -> !record.queue.lost).toList();
+        if (!unreported.isEmpty()) {
             LOG.warn(
                     "{}: this member no longer processes {} of its records, for example because their locks have expired or "
                             + "will expire soon, or their commit is in doubt. The group can deliver them again",
                     lane,
-                    records.size());
-            reportLastDeliveries(records);
+                    unreported.size());
+            reportLastDeliveries(unreported);
+        }
+        if (!records.isEmpty()) {
             records.forEach(record -> acquired.remove(RecordId.of(record.input), record));
             deliveredOften.removeAll(records);
             lane.release(records.stream().map(record -> record.queue).toList(), Duration.ZERO);
@@ -526,8 +530,9 @@ final class ShareInput implements Input {
             TxnError error = sendAcknowledgements(locked).orElse(null);
             if (error != null) {
                 possibleDuplicates(locked, error);
-                // The broker has probably released all records of these partitions. Each further commit would be a
-                // duplicate. A release costs a delivery, so records with few deliveries left are processed anyway.
+                // The broker has probably released all records of these partitions. Each further commit would
+                // duplicate outputs. A release costs a delivery, so records with few deliveries left are processed
+                // anyway.
                 release(acquired.values().stream()
                         .filter(record ->
                                 !record.transformed && error.partitions().containsKey(record.queue.partition))

@@ -81,6 +81,7 @@ class SlowRenewalTest {
             assertThat(log.lines("was not committed").get(0))
                     .contains("commit failed", "could not be renewed")
                     .doesNotContain("may have been committed");
+            assertThat(log.lines("no longer processes")).hasSize(1);
         }
     }
 
