@@ -351,7 +351,7 @@ final class Settings {
                 all,
                 ConsumerConfig.GROUP_ID_CONFIG,
                 builder.groupId,
-                "pass the group id to builder(...) (Spring Boot: kafka-txn.processors.<bean>.group-id)");
+                "that is the group id of the processor. To change it, use builder(...) (Spring Boot: kafka-txn.processors.<bean>.group-id)");
         rejectSerdes(all, "key.deserializer", "value.deserializer");
         Timeouts.addLoginTimeouts(all);
         // Otherwise reading a deleted topic would create it again.
@@ -387,12 +387,12 @@ final class Settings {
                 all,
                 ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
                 "false",
-                "the processor commits offsets in its transactions; other commits would skip records");
+                "the processor commits offsets in its transactions. Other commits would skip records");
         fix(
                 all,
                 ConsumerConfig.ISOLATION_LEVEL_CONFIG,
                 "read_committed",
-                "read_uncommitted would process records of transactions that are aborted later");
+                "the processor must not process records of aborted transactions");
         all.putIfAbsent(ConsumerConfig.RECEIVE_BUFFER_CONFIG, -1);
         // The consumer keeps a response of each broker in memory, in addition to the records of CommitQueue.
         // This part of the heap is small, because other processors may use the same heap.
@@ -429,7 +429,7 @@ final class Settings {
         String text = String.valueOf(given).trim();
         require(
                 given == null || text.equals(value) || (value.equals("false") && text.equalsIgnoreCase(value)),
-                name + "=" + given + " is not possible: " + reason);
+                name + "=" + given + " is not possible: it is always " + value + ", because " + reason);
     }
 
     private static Map<String, Object> parse(Map<String, Object> properties) {

@@ -69,7 +69,11 @@ class ProcessorBuilderTest {
                 Arguments.of(
                         builder(servers).consumerProperty("partition.assignment.strategy", ""), "at least one class"),
                 Arguments.of(
-                        builder(servers).producerProperty("metadata.recovery.rebootstrap.trigger.ms", 0), "at least 1"),
+                        builder(servers).producerProperty("metadata.recovery.rebootstrap.trigger.ms", 0), "above 0"),
+                Arguments.of(builder(servers).clientProperty("socket.connection.setup.timeout.ms", -1), "above 0"),
+                Arguments.of(
+                        builder(servers).consumerProperty("isolation.level", "read-committed"),
+                        "it is always read_committed"),
                 Arguments.of(builder(servers).maxDeliveries(3), "maxAttempts"),
                 Arguments.of(builder(servers).producerProperty("transaction.timeout.ms", "30s"), "without a unit"),
                 Arguments.of(builder(servers).commitInterval(Duration.ofSeconds(-1)), "from 0 to 5000 ms"),

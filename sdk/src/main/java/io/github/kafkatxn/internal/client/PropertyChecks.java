@@ -14,7 +14,6 @@ import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.utils.Utils;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,6 +23,10 @@ public final class PropertyChecks {
     private static final int MAX_PORT = 65_535;
     private static final int MAX_CLIENT_ID_BYTES = 32_000;
     private static final Pattern TOPIC_NAME = Pattern.compile("(?!\\.{1,2}$)[\\w.-]{1,249}");
+    private static final List<String> CONNECTION_TIMEOUTS = List.of(
+            CommonClientConfigs.SOCKET_CONNECTION_SETUP_TIMEOUT_MS_CONFIG,
+            CommonClientConfigs.SOCKET_CONNECTION_SETUP_TIMEOUT_MAX_MS_CONFIG,
+            CommonClientConfigs.METADATA_RECOVERY_REBOOTSTRAP_TRIGGER_MS_CONFIG);
 
     /** Prevents repeated warnings, because processors and pools create many clients with the same properties. */
     private static final Set<String> CHECKED_NAMES = ConcurrentHashMap.newKeySet();
@@ -85,26 +88,28 @@ public final class PropertyChecks {
      * @throws IllegalArgumentException if a client could not keep a connection
      */
     public static void checkConnections(Map<String, Object> properties) {
-        String idle = String.valueOf(properties.get(CommonClientConfigs.CONNECTIONS_MAX_IDLE_MS_CONFIG))
-                .trim();
+        String idle = text(properties, CommonClientConfigs.CONNECTIONS_MAX_IDLE_MS_CONFIG);
         if (idle.matches("0|[1-9][0-9]{12,}")) {
             throw new IllegalArgumentException("connections.max.idle.ms=" + idle
                     + " must be from 1 to 999999999999, or -1 to keep idle connections open");
         }
-        String trigger = CommonClientConfigs.METADATA_RECOVERY_REBOOTSTRAP_TRIGGER_MS_CONFIG;
-        if (isZero(properties.get(trigger))) {
-            throw new IllegalArgumentException(trigger + "=0 must be at least 1");
+        for (String name : CONNECTION_TIMEOUTS) {
+            String value = text(properties, name);
+            if (value.matches("0|-[0-9]+")) {
+                throw new IllegalArgumentException(name + "=" + value + " must be above 0, and long enough for a broker"
+                        + " to respond. Remove the property to use Kafka's default");
+            }
         }
         for (String name : List.of(CommonClientConfigs.SEND_BUFFER_CONFIG, CommonClientConfigs.RECEIVE_BUFFER_CONFIG)) {
-            if (isZero(properties.get(name))) {
+            if (text(properties, name).equals("0")) {
                 throw new IllegalArgumentException(
                         name + "=0 must be at least 1, or -1 for the default of the operating system");
             }
         }
     }
 
-    private static boolean isZero(@Nullable Object value) {
-        return String.valueOf(value).trim().equals("0");
+    private static String text(Map<String, Object> properties, String name) {
+        return String.valueOf(properties.get(name)).trim();
     }
 
     private static boolean hasPort(String server) {
