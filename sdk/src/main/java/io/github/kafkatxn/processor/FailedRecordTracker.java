@@ -32,8 +32,11 @@ final class FailedRecordTracker {
     private static final Duration FIRST_RETRY = Duration.ofMillis(10);
     private static final Duration LONGEST_RETRY = Duration.ofSeconds(1);
 
-    /** The shortest wait before a third or later attempt. It lets another system recover from a short failure. */
-    private static final Duration RETRY_WITHOUT_SUCCESS = Duration.ofMillis(300);
+    /**
+     * The shortest wait before a third or later attempt, unless {@link #skipLongWait} is set. It lets another system
+     * recover from a short failure.
+     */
+    private static final Duration LONG_WAIT = Duration.ofMillis(300);
 
     private static final Duration FIRST_OUTAGE_RETRY = Duration.ofMillis(50);
     private static final Duration LONGEST_OUTAGE_RETRY = Duration.ofSeconds(2);
@@ -182,8 +185,8 @@ final class FailedRecordTracker {
             skipLongWait = longWaitDidNotHelp;
         }
         Duration delay = growing(FIRST_RETRY, 4, record.failedAttempts - 1, LONGEST_RETRY);
-        boolean wait = record.failedAttempts > 1 && !skipLongWait && delay.compareTo(RETRY_WITHOUT_SUCCESS) < 0;
-        return wait ? RETRY_WITHOUT_SUCCESS : delay;
+        boolean wait = record.failedAttempts > 1 && !skipLongWait && delay.compareTo(LONG_WAIT) < 0;
+        return wait ? LONG_WAIT : delay;
     }
 
     /**

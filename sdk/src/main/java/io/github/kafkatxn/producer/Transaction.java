@@ -493,8 +493,8 @@ public final class Transaction<K, V> {
     }
 
     /**
-     * {@return the error for a later record} That record gets its own error, so that the application does not skip it
-     * as invalid.
+     * {@return the error for a record that is sent after an invalid one} That record gets its own error, so that the
+     * application does not skip it as invalid.
      */
     private static TxnError afterInvalidRecord(TxnError invalid) {
         return new TxnError(

@@ -65,9 +65,11 @@ public interface TransactionListener {
     default void onEnd(String transactionalId, Outcome outcome, TransactionStats stats, Optional<TxnError> error) {}
 
     /**
-     * The outcome of a commit was not known at its deadline. In a pool, the thread that called
-     * {@link TransactionPool#run} also calls this method, if it stops waiting during the commit. This method can then
-     * be called just after {@link #onEnd}, because the commit runs on a thread of the pool.
+     * A commit has received no final response, and can be repeated. To notice all commits that are in doubt, also check
+     * {@link TxnError#inDoubt()} in {@link #onEnd}.
+     *
+     * <p>In a pool, the thread that called {@link TransactionPool#run} also calls this method, if it stops waiting
+     * during the commit. That call can come just after {@link #onEnd}, because the commit runs on a thread of the pool.
      *
      * @param transactionalId the producer's id
      * @param error the error that the commit returned
