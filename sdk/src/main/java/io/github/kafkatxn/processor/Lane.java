@@ -174,12 +174,11 @@ final class Lane {
 
     /** Lets running transforms end, and commits the outputs. Interrupts transforms that take too long. */
     private void finish(Input current) throws InterruptedException {
-        List<PartitionQueue> all = commits.partitions();
-        all.forEach(queue -> queue.leaving = true);
-        while (isWorkingOn(all) && !stop.isPast(0.5)) {
+        commits.partitions().forEach(queue -> queue.leaving = true);
+        while (isWorkingOn(commits.partitions()) && !stop.isPast(0.5)) {
             current.serve(CHECK_INTERVAL);
         }
-        if (commits.requestCommit(all)) {
+        if (commits.requestCommit(commits.partitions())) {
             LOG.warn(
                     "{}: could not commit all outputs within half of the shutdown timeout. If a record stays"
                             + " uncommitted, another instance or the next start processes it",

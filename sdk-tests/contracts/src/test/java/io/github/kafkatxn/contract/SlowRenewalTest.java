@@ -13,6 +13,7 @@ import io.github.kafkatxn.processor.Topic;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -83,6 +84,32 @@ class SlowRenewalTest {
                     .doesNotContain("may have been committed");
             assertThat(log.lines("no longer processes")).hasSize(1);
         }
+    }
+
+    @Test
+    void aFailedRenewalDuringTheStopStartsNoTransform(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1", "dead:1");
+        kafka.configureShareGroup("stopping");
+        kafka.produce("in", null, "first");
+        List<String> started = new CopyOnWriteArrayList<>();
+
+        try (var processor = builder(kafka, "stopping")
+                .parallelism(3)
+                .shutdownTimeout(Duration.ofSeconds(60))
+                .consumerProperty("max.poll.interval.ms", 6_000)
+                .on(IN, (record, outputs) -> {
+                    started.add(record.value());
+                    new CountDownLatch(1).await();
+                })
+                .build()) {
+            processor.start();
+            eventually("the transform").until(() -> !started.isEmpty());
+            processor.stop();
+            kafka.produce("in", null, "later");
+            kafka.faults().on(ApiKey.SHARE_ACKNOWLEDGE).once().answerWith(Errors.INVALID_RECORD_STATE);
+        }
+
+        assertThat(started).containsExactly("first");
     }
 
     @Test
