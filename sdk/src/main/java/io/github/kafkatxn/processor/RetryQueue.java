@@ -61,7 +61,7 @@ final class RetryQueue {
             early.urgentFrom = now + timePerWorker;
         } else if (record.failedAttempts >= FAILURES_BEFORE_LATE_ATTEMPTS) {
             line = late;
-            // Adding up these times leaves half of the time of all workers to other records.
+            // Space these retries apart, so that they use at most half of the workers' time.
             late.urgentFrom = Math.max(now, late.urgentFrom) + timePerWorker;
         }
         line.records.add(record);

@@ -347,11 +347,12 @@ final class Settings {
         require(
                 !all.containsKey(AbstractConfig.CONFIG_PROVIDERS_CONFIG) || !builder.groupId.contains("${"),
                 "the group id " + builder.groupId + " must not contain a variable: pass its value to builder(...)");
-        fix(
-                all,
-                ConsumerConfig.GROUP_ID_CONFIG,
-                builder.groupId,
-                "that is the group id of the processor. To change it, use builder(...) (Spring Boot: kafka-txn.processors.<bean>.group-id)");
+        Object groupId = all.put(ConsumerConfig.GROUP_ID_CONFIG, builder.groupId);
+        require(
+                groupId == null || groupId.toString().trim().equals(builder.groupId),
+                "group.id=" + groupId + " differs from the processor's group id " + builder.groupId
+                        + ". Set the group id only"
+                        + " with builder(...) (Spring Boot: kafka-txn.processors.<bean>.group-id)");
         rejectSerdes(all, "key.deserializer", "value.deserializer");
         Timeouts.addLoginTimeouts(all);
         // Otherwise reading a deleted topic would create it again.

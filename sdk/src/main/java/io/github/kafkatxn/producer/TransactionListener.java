@@ -65,14 +65,14 @@ public interface TransactionListener {
     default void onEnd(String transactionalId, Outcome outcome, TransactionStats stats, Optional<TxnError> error) {}
 
     /**
-     * A commit has received no final response, and can be repeated. To notice all commits that are in doubt, also check
-     * {@link TxnError#inDoubt()} in {@link #onEnd}.
+     * The producer has received no final response to a commit, so the transaction may have been committed. To notice
+     * all commits that are in doubt, also check {@link TxnError#inDoubt()} in {@link #onEnd}.
      *
      * <p>In a pool, the thread that called {@link TransactionPool#run} also calls this method, if it stops waiting
      * during the commit. That call can come just after {@link #onEnd}, because the commit runs on a thread of the pool.
      *
      * @param transactionalId the producer's id
-     * @param error the error that the commit returned
+     * @param error why the outcome is unknown
      */
     default void onInDoubt(String transactionalId, TxnError error) {}
 

@@ -10,9 +10,9 @@ import java.util.Map;
  * @param in the sum of the transfers between existing accounts
  * @param out the sum of the receipts
  * @param lost money that is missing in receipts or in accounts
- * @param doubled money that should not be in receipts or in accounts
+ * @param duplicated money that should not be in receipts or in accounts
  */
-record Audit(long in, long out, long lost, long doubled) {
+record Audit(long in, long out, long lost, long duplicated) {
 
     /** Calculates the result without any code of the bank. Each account has started with a balance of zero. */
     static Audit of(
@@ -41,6 +41,6 @@ record Audit(long in, long out, long lost, long doubled) {
 
     @Override
     public String toString() {
-        return "money: in " + in + ", out " + out + ", lost " + lost + ", doubled " + doubled;
+        return "money: in " + in + ", out " + out + ", lost " + lost + ", duplicated " + duplicated;
     }
 }

@@ -64,7 +64,7 @@ public final class BankJob {
         }
         Audit audit = args.length == 1 ? run(args[0], null) : run();
         System.out.println(audit);
-        System.exit(audit.lost() == 0 && audit.doubled() == 0 ? 0 : 1);
+        System.exit(audit.lost() == 0 && audit.duplicated() == 0 ? 0 : 1);
     }
 
     static Audit run() throws Exception {

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 
 class BankJobTest {
     @Test
-    void noMoneyIsLostOrDoubled() throws Exception {
-        assertThat(BankJob.run().toString()).matches("money: in ([1-9]\\d+), out \\1, lost 0, doubled 0");
+    void noMoneyIsLostOrDuplicated() throws Exception {
+        assertThat(BankJob.run().toString()).matches("money: in ([1-9]\\d+), out \\1, lost 0, duplicated 0");
         assertThat(BankJob.LOG)
                 .as("the log of the library with Logback 1.5")
                 .content()

@@ -82,7 +82,7 @@ public final class Database {
         try {
             if (inTransaction(Sql::delaysWritesToH2File)) {
                 LOG.warn(
-                        "H2 writes its file only some time after a commit, so a crash can lose or double records."
+                        "H2 writes its file only some time after a commit, so a crash can lose or duplicate records."
                                 + " Use H2 only for development and tests, with a URL like jdbc:h2:async:./db/shop;WRITE_DELAY=0;DB_CLOSE_ON_EXIT=FALSE");
             }
         } catch (SQLException e) {

@@ -27,9 +27,9 @@ public final class SqlFailures {
             "70100", // a statement timeout of MySQL
             "25006", // read-only, as during a failover
             "25P03", // PostgreSQL has ended the session after idle_in_transaction_session_timeout
-            "25P04", // the same after transaction_timeout
+            "25P04", // PostgreSQL has ended the session after transaction_timeout
             "26000", // PgBouncer has changed the server connection of a prepared statement
-            "42P05"); // the same
+            "42P05"); // PgBouncer has reused a server connection that has a statement with this name
 
     private static final Set<Integer> MYSQL_UNAVAILABLE_CODES = Set.of(
             3, // cannot write a file
