@@ -289,7 +289,8 @@ final class CommitLoop {
 
     private void stopIfNameIsInUse(TxnError reason) {
         // An instance with the same name fences both producers of a lane. Only the first producer counts the
-        // fencings. After too many, the lane stops without replacing that producer, so the other instance keeps the id.
+        // fencings. After too many fencings, the lane stops without replacing that producer, so the other instance
+        // keeps the id.
         if (number == 0 && lane.settings.named && isFenced(reason) && fencings.isTooOften()) {
             lane.stop(StopReason.of(
                     Kind.DUPLICATE_INSTANCE_NAME,

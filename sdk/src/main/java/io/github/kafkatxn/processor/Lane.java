@@ -186,7 +186,8 @@ final class Lane {
         }
         for (TransformWorker worker : workers) {
             BufferedRecord record = worker.current();
-            if (record != null) {
+            // release() has already interrupted the transform of a lost record.
+            if (record != null && !record.queue.lost) {
                 LOG.warn(
                         "{}: interrupting the transform for {}, which still runs after half of the shutdown "
                                 + "timeout. Another instance or the next start processes the record again",

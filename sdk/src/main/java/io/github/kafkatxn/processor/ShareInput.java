@@ -236,7 +236,7 @@ final class ShareInput implements Input {
     private BufferedRecord buffer(ConsumerRecord<byte[], byte[]> record) {
         RecordId id = RecordId.of(record);
         PartitionQueue queue = new PartitionQueue(id.partition(), settings.route(record.topic()));
-        // A renewal can acquire new records while the lane stops. Their transforms must not start.
+        // A poll or a renewal can acquire records while the lane stops. Their transforms must not start.
         queue.leaving = lane.isStopping();
         BufferedRecord buffered = new BufferedRecord(queue, record);
         commits.add(queue);
@@ -534,7 +534,7 @@ final class ShareInput implements Input {
                 possibleDuplicates(locked, error);
                 // The broker has probably released all records of these partitions. Each further commit would
                 // duplicate outputs. A release increases the delivery count, so the lane still processes records that
-                // are close to the limit.
+                // are close to maxDeliveries.
                 release(acquired.values().stream()
                         .filter(record ->
                                 !record.transformed && error.partitions().containsKey(record.queue.partition))

@@ -87,29 +87,36 @@ class SlowRenewalTest {
     }
 
     @Test
-    void aFailedRenewalDuringTheStopStartsNoTransform(ReferenceCluster kafka) {
+    void aFailedRenewalDuringTheStopStartsNoTransform(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("in:1", "out:1", "dead:1");
         kafka.configureShareGroup("stopping");
         kafka.produce("in", null, "first");
         List<String> started = new CopyOnWriteArrayList<>();
 
-        try (var processor = builder(kafka, "stopping")
-                .parallelism(3)
-                .shutdownTimeout(Duration.ofSeconds(60))
-                .consumerProperty("max.poll.interval.ms", 6_000)
-                .on(IN, (record, outputs) -> {
-                    started.add(record.value());
-                    new CountDownLatch(1).await();
-                })
-                .build()) {
+        try (CapturedLog log = new CapturedLog();
+                var processor = builder(kafka, "stopping")
+                        .parallelism(3)
+                        .shutdownTimeout(Duration.ofSeconds(60))
+                        .consumerProperty("max.poll.interval.ms", 6_000)
+                        .on(IN, (record, outputs) -> {
+                            started.add(record.value());
+                            try {
+                                new CountDownLatch(1).await();
+                            } finally {
+                                Thread.sleep(1_000); // The transform needs some time to clean up.
+                            }
+                        })
+                        .build()) {
             processor.start();
             eventually("the transform").until(() -> !started.isEmpty());
             processor.stop();
             kafka.produce("in", null, "later");
             kafka.faults().on(ApiKey.SHARE_ACKNOWLEDGE).once().answerWith(Errors.INVALID_RECORD_STATE);
-        }
+            assertThat(processor.awaitStop(Duration.ofSeconds(90))).isPresent();
 
-        assertThat(started).containsExactly("first");
+            assertThat(started).containsExactly("first");
+            assertThat(log.lines("half of the shutdown timeout")).isEmpty();
+        }
     }
 
     @Test

@@ -97,7 +97,7 @@ public final class PropertyChecks {
             String value = text(properties, name);
             if (value.matches("0|-[0-9]+")) {
                 throw new IllegalArgumentException(name + "=" + value + " must be above 0, and long enough for a broker"
-                        + " to respond. Increase it, or remove it to use Kafka's default");
+                        + " to respond. Increase the value, or remove the property to use Kafka's default");
             }
         }
         for (String name : List.of(CommonClientConfigs.SEND_BUFFER_CONFIG, CommonClientConfigs.RECEIVE_BUFFER_CONFIG)) {
