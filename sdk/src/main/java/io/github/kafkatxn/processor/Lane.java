@@ -186,15 +186,18 @@ final class Lane {
         }
         for (TransformWorker worker : workers) {
             BufferedRecord record = worker.current();
-            // release() has already interrupted the transform of a lost record.
-            if (record != null && !record.queue.lost) {
+            if (record == null) {
+                continue;
+            }
+            // If this member no longer owns the record, release() has logged that.
+            if (!record.queue.lost) {
                 LOG.warn(
                         "{}: interrupting the transform for {}, which still runs after half of the shutdown "
                                 + "timeout. Another instance or the next start processes the record again",
                         this,
                         record);
-                worker.interrupt(record);
             }
+            worker.interrupt(record);
         }
     }
 

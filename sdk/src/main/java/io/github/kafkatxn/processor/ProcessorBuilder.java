@@ -209,9 +209,8 @@ public final class ProcessorBuilder<P extends Processor> {
     }
 
     /**
-     * Minimum time between the starts of two commits of a lane, default 10 ms. It does not delay a record on a quiet
-     * topic. A longer interval makes larger transactions: fewer requests to the brokers, but readers see the outputs
-     * later.
+     * Minimum time between the starts of two commits of a lane, default 10 ms. A longer interval makes larger
+     * transactions: fewer requests to the brokers, but readers see the outputs later.
      *
      * <p>A transaction can end earlier, for example if it has 25,000 records, or if it needs much of the heap. If it
      * has 1,000 records and more are waiting, the interval is at least 50 ms.
@@ -303,8 +302,8 @@ public final class ProcessorBuilder<P extends Processor> {
 
     /**
      * How long a stop may take, default 30 s. The processor finishes running transforms and commits their outputs. It
-     * interrupts transforms that still run after half of the time. The consumers do not poll during a stop. If it takes
-     * longer than {@code max.poll.interval.ms}, the group removes them.
+     * interrupts transforms that still run after half of the time. In a consumer group, the consumers do not poll
+     * during a stop. If the stop takes longer than {@code max.poll.interval.ms}, the group removes them.
      *
      * @param timeout from 1 ms to 100,000 days
      * @return this

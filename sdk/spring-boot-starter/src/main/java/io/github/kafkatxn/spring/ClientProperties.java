@@ -48,7 +48,7 @@ final class ClientProperties {
             ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG,
             ProducerConfig.MAX_BLOCK_MS_CONFIG);
 
-    /** A share consumer does not support these, or values for listeners would make a share processor slow. */
+    /** A share consumer rejects some of these properties. With the others, a share processor could become slow. */
     private static final Set<String> IGNORED_FOR_SHARE_GROUPS = Set.of(
             ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG,
             ConsumerConfig.FETCH_MIN_BYTES_CONFIG,
