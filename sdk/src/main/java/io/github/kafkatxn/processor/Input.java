@@ -16,7 +16,8 @@ interface Input {
     void poll() throws InterruptedException;
 
     /**
-     * Handles requests of the commit threads, but reads no records. Waits at most this long for a request or a commit.
+     * Does the work that the commit threads need while the lane does not poll. If there is none, waits at most this
+     * long.
      */
     void serve(Duration timeout) throws InterruptedException;
 

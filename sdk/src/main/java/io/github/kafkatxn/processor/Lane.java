@@ -189,15 +189,19 @@ final class Lane {
             if (record == null) {
                 continue;
             }
-            // If this member no longer owns the record, release() has logged that.
-            if (!record.queue.lost) {
+            if (worker.interrupt(record)) {
                 LOG.warn(
                         "{}: interrupting the transform for {}, which still runs after half of the shutdown "
                                 + "timeout. Another instance or the next start processes the record again",
                         this,
                         record);
+            } else if (record.queue.route.databaseTransform() != null && stop.isPast(0.5)) {
+                LOG.warn(
+                        "{}: the database transaction for {} has not ended within half of the shutdown timeout."
+                                + " Check the database and its connection pool",
+                        this,
+                        record);
             }
-            worker.interrupt(record);
         }
     }
 
@@ -218,13 +222,12 @@ final class Lane {
         transforms.wakeWorkers();
         for (TransformWorker worker : workers) {
             BufferedRecord record = worker.current();
-            if (record != null && queues.contains(record.queue)) {
+            if (record != null && queues.contains(record.queue) && worker.interrupt(record)) {
                 LOG.warn(
                         "{}: interrupting the transform for {}, because this member no longer owns {}",
                         this,
                         record,
                         settings.shareGroup ? "the record" : "the partition");
-                worker.interrupt(record);
             }
         }
     }

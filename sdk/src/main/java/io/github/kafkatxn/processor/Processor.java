@@ -191,10 +191,10 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     }
 
     /**
-     * Asks the processor to stop, and returns immediately. The processor starts no more transforms. In a share group,
-     * it may still start some for the records of a running poll. It lets running transforms end, commits their outputs
-     * and closes its clients. After half of the {@linkplain ProcessorBuilder#shutdownTimeout shutdown timeout} it
-     * interrupts transforms that still run, and discards their outputs.
+     * Asks the processor to stop, and returns immediately. The processor starts no more transforms. It lets running
+     * transforms end, commits their outputs and closes its clients. After half of the
+     * {@linkplain ProcessorBuilder#shutdownTimeout shutdown timeout} it interrupts transforms that still run, and
+     * discards their outputs.
      */
     public final void stop() {
         stop(StopReason.requested());
@@ -277,7 +277,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
             if (!lanes.stream().allMatch(Lane::hasEnded)) {
                 LOG.error(
                         "{}: some threads still run after shutdownTimeout={}. Possible causes: the timeout is too short, a"
-                                + " broker does not answer, a listener blocks, or a transform ignores its interrupt. The outputs of"
+                                + " broker or the database does not answer, a listener blocks, or a transform ignores its interrupt. The outputs of"
                                 + " running transforms are not committed. A thread dump shows where the threads wait",
                         settings.name,
                         settings.shutdownTimeout);

@@ -236,10 +236,12 @@ final class ShareInput implements Input {
     private BufferedRecord buffer(ConsumerRecord<byte[], byte[]> record) {
         RecordId id = RecordId.of(record);
         PartitionQueue queue = new PartitionQueue(id.partition(), settings.route(record.topic()));
-        // A poll or a renewal can acquire records while the lane stops. Their transforms must not start.
-        queue.leaving = lane.isStopping();
         BufferedRecord buffered = new BufferedRecord(queue, record);
         commits.add(queue);
+        // A poll or a renewal can acquire records while the lane stops. Their transforms must not start.
+        if (lane.isStopping()) {
+            queue.leaving = true;
+        }
         commits.append(queue, List.of(buffered), null);
         acquired.put(id, buffered);
         return buffered;

@@ -306,7 +306,7 @@ final class TransformWorker {
     }
 
     /** Interrupts an attempt, unless it has ended meanwhile and the worker transforms another record. */
-    private void interrupt(BufferedRecord record, long startedAt, State reason) {
+    private boolean interrupt(BufferedRecord record, long startedAt, State reason) {
         Thread running = thread;
         if (running != null && state.compareAndSet(State.RUNNING, State.INTERRUPTING)) {
             boolean same = current == record && record.startedAt == startedAt;
@@ -315,12 +315,18 @@ final class TransformWorker {
                 running.interrupt();
             }
             state.set(same ? reason : State.RUNNING);
+            return same;
         }
+        return false;
     }
 
-    /** Interrupts the transform of this record, because the lane does not need its outputs any more. */
-    void interrupt(BufferedRecord record) {
-        interrupt(record, record.startedAt, State.NOT_NEEDED);
+    /**
+     * Interrupts the transform of this record, because the lane does not need its outputs any more.
+     *
+     * @return false if the transform is not running, or has already been interrupted
+     */
+    boolean interrupt(BufferedRecord record) {
+        return interrupt(record, record.startedAt, State.NOT_NEEDED);
     }
 
     /** {@return whether a record of this partition is being transformed} */

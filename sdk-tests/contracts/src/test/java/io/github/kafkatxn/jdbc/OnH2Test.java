@@ -114,6 +114,36 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
+    void aStopNamesTheDatabaseIfAWorkerWaitsForIt() throws Exception {
+        AtomicBoolean hangs = new AtomicBoolean();
+        Semaphore responses = new Semaphore(0);
+        DataSource hanging = ObservedDataSource.of(shop.pool, step -> {
+            if (hangs.get() && Thread.currentThread().getName().startsWith("kafka-txn-transform")) {
+                responses.acquireUninterruptibly();
+            }
+        });
+        Processor processor =
+                shop.start(shop.processor(shop.database(hanging), shop::pay).shutdownTimeout(Duration.ofSeconds(2)));
+        shop.order("a");
+        shop.assertPaid("a");
+        shop.awaitEmpty("outputs");
+        hangs.set(true);
+        shop.order("b");
+        Shop.await(responses::hasQueuedThreads);
+
+        try (CapturedLog log = new CapturedLog()) {
+            processor.stop();
+            Shop.await(() -> !log.lines("half of the shutdown timeout").isEmpty());
+
+            assertThat(log.lines("the database transaction for")).hasSize(1);
+            assertThat(log.lines("interrupting the transform")).isEmpty();
+        } finally {
+            hangs.set(false);
+            responses.release();
+        }
+    }
+
+    @Test
     void anOutputThatABrokerRejectsStaysInTheDatabase(ReferenceCluster kafka) throws Exception {
         shop.order("a");
         kafka.faults().on(ApiKey.PRODUCE).topic(shop.payments.name()).answerWith(Errors.INVALID_RECORD);
