@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
+import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,6 +40,14 @@ class SqlErrorsTest {
     void aPreparedStatementOfAnotherClientOfPgBouncerIsNotAMissingTable() {
         assertThat(SqlErrors.isMissingTable(new SQLException("prepared statement S_1 already exists", "42P05")))
                 .isFalse();
+    }
+
+    @Test
+    void aCancelledStatementNamesTheTimeoutOfTheLibrary() {
+        var cancelled = new SQLException("ERROR: canceling statement due to user request", "57014");
+
+        assertThat(Database.of(new JdbcDataSource()).failure("lock the position", cancelled))
+                .hasMessageContaining("after 10 s");
     }
 
     @Test

@@ -137,9 +137,15 @@ public final class Database {
 
     /** {@return the exception for a failed statement of this library, which is never the fault of a record} */
     RuntimeException failure(String action, Exception cause) {
-        return SqlErrors.isMissingTable(cause)
-                ? new ConfigException("Could not " + action + ". " + missingTableAdvice(cause))
-                : new OutageException("Could not " + action + ": " + cause.getMessage(), cause);
+        if (SqlErrors.isMissingTable(cause)) {
+            return new ConfigException("Could not " + action + ". " + missingTableAdvice(cause));
+        }
+        // PostgreSQL describes a timeout of the driver as a "user request".
+        String advice = cause instanceof SQLException sql && "57014".equals(sql.getSQLState())
+                ? " (the library cancels its statements after " + Sql.TIMEOUT_SECONDS
+                        + " s, so check whether another session holds a lock)"
+                : "";
+        return new OutageException("Could not " + action + advice + ": " + cause.getMessage(), cause);
     }
 
     String missingTableAdvice(Exception cause) {

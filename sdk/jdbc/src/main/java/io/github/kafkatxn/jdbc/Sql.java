@@ -14,7 +14,7 @@ import org.apache.kafka.common.config.ConfigException;
  */
 record Sql(Connection connection, String tablePrefix) {
     /** A paused instance can hold a lock for a long time. Other partitions must continue meanwhile. */
-    private static final int TIMEOUT_SECONDS = 10;
+    static final int TIMEOUT_SECONDS = 10;
 
     interface SqlFunction<A, T> {
         T apply(A argument) throws SQLException;
