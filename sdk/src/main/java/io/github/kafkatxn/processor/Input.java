@@ -16,8 +16,8 @@ interface Input {
     void poll() throws InterruptedException;
 
     /**
-     * Does the work that the commit threads need while the lane does not poll. If there is none, waits at most this
-     * long.
+     * Supports the commit threads while the lane does not poll, for example by renewing locks. If there is nothing to
+     * do, waits at most {@code timeout}.
      */
     void serve(Duration timeout) throws InterruptedException;
 

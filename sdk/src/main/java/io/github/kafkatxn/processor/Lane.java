@@ -195,12 +195,13 @@ final class Lane {
                                 + "timeout. Another instance or the next start processes the record again",
                         this,
                         record);
-            } else if (record.queue.route.databaseTransform() != null && stop.isPast(0.5)) {
+            } else if (!record.queue.lost && stop.isPast(0.5)) {
                 LOG.warn(
-                        "{}: the database transaction for {} has not ended within half of the shutdown timeout."
-                                + " Check the database and its connection pool",
+                        "{}: the work on {} has not ended within half of the shutdown timeout."
+                                + " The stack trace shows where the thread waits",
                         this,
-                        record);
+                        record,
+                        worker.stackTrace());
             }
         }
     }

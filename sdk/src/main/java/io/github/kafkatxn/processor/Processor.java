@@ -277,8 +277,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
             if (!lanes.stream().allMatch(Lane::hasEnded)) {
                 LOG.error(
                         "{}: some threads still run after shutdownTimeout={}. Possible causes: the timeout is too short, a"
-                                + " broker or the database does not answer, a listener blocks, or a transform ignores its interrupt. The outputs of"
-                                + " running transforms are not committed. A thread dump shows where the threads wait",
+                                + " broker or the database does not answer, a listener blocks, or a transform ignores its"
+                                + " interrupt. The outputs of running transforms are not committed. A thread dump shows where the threads wait",
                         settings.name,
                         settings.shutdownTimeout);
             }

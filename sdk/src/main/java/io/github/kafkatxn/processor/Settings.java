@@ -380,7 +380,7 @@ final class Settings {
             require(
                     !String.valueOf(all.get(ConsumerConfig.FETCH_MAX_BYTES_CONFIG))
                             .trim()
-                            .equals("0"),
+                            .matches("0+"),
                     "fetch.max.bytes=0 must be at least 1 in a share group. Otherwise the broker returns no records");
             return all;
         }

@@ -305,7 +305,7 @@ final class TransformWorker {
         return end;
     }
 
-    /** Interrupts an attempt, unless it has ended meanwhile and the worker transforms another record. */
+    /** Interrupts an attempt, and returns true. Returns false if the attempt has ended or was already interrupted. */
     private boolean interrupt(BufferedRecord record, long startedAt, State reason) {
         Thread running = thread;
         if (running != null && state.compareAndSet(State.RUNNING, State.INTERRUPTING)) {
@@ -360,8 +360,9 @@ final class TransformWorker {
                 lane.stop(StopReason.of(
                         Kind.GAVE_UP,
                         "The database transaction for " + record + " has not ended after " + running.toSeconds()
-                                + " s. Check the database for locks. Set a lock timeout, and a socket timeout in its"
-                                + " driver. Keep both below transformTimeout"));
+                                + " s. The stack trace of the cause shows where it waits. If it waits for the database, check"
+                                + " for locks, and set a lock timeout and a socket timeout below transformTimeout",
+                        stackTrace()));
             }
         } else if (seen == State.RUNNING && running.compareTo(limit) > 0) {
             // This can be long after the limit, because a listener or the consumer can block the lane.
@@ -399,7 +400,8 @@ final class TransformWorker {
         return (isBatch(last) ? "the batch that ends at " : "") + last;
     }
 
-    private Exception stackTrace() {
+    /** {@return an exception with the current stack trace of this worker} */
+    Exception stackTrace() {
         Exception where = new Exception("the stack trace of the transform");
         where.setStackTrace(Objects.requireNonNull(thread).getStackTrace());
         return where;

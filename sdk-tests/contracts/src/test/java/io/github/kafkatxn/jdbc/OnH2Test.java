@@ -114,7 +114,7 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
-    void aStopNamesTheDatabaseIfAWorkerWaitsForIt() throws Exception {
+    void aStopShowsWhereAWorkerWaitsThatItCannotInterrupt() throws Exception {
         AtomicBoolean hangs = new AtomicBoolean();
         Semaphore responses = new Semaphore(0);
         DataSource hanging = ObservedDataSource.of(shop.pool, step -> {
@@ -135,7 +135,7 @@ class OnH2Test extends DatabaseContract {
             processor.stop();
             Shop.await(() -> !log.lines("half of the shutdown timeout").isEmpty());
 
-            assertThat(log.lines("the database transaction for")).hasSize(1);
+            assertThat(log.lines("The stack trace shows where")).hasSize(1);
             assertThat(log.lines("interrupting the transform")).isEmpty();
         } finally {
             hangs.set(false);
