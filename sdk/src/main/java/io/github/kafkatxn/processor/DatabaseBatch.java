@@ -74,7 +74,10 @@ final class DatabaseBatch<K, V> {
         }
         lane.failures.outageWaitEnded(first);
         lane.transforms.putBack(records.subList(finished, records.size()));
-        lane.transforms.finished(first);
+        // If the first record was put back, another worker may already have it, and must keep the partition blocked.
+        if (finished > 0) {
+            lane.transforms.finished(first);
+        }
     }
 
     /** {@return how many records have their outputs now} */

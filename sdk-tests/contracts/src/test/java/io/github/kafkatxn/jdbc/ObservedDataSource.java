@@ -6,7 +6,7 @@ import java.sql.Connection;
 import java.sql.Statement;
 import javax.sql.DataSource;
 
-/** Runs code of a test before and after each statement and each commit of a real data source. */
+/** Runs code of a test before and after each statement, commit and rollback of a real data source. */
 final class ObservedDataSource {
     private ObservedDataSource() {}
 
@@ -23,7 +23,7 @@ final class ObservedDataSource {
         return type.cast(Proxy.newProxyInstance(
                 Observer.class.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
                     // The table check at the start must not trigger a fault that a test has prepared for a record.
-                    boolean isStep = method.getName().matches("execute.*|commit")
+                    boolean isStep = method.getName().matches("execute.*|commit|rollback")
                             && !Thread.currentThread().getName().startsWith("kafka-txn-table-check");
                     if (isStep) {
                         observer.reached("before " + method.getName());

@@ -114,7 +114,7 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
-    void aStopShowsWhereAWorkerWaitsThatItCannotInterrupt() throws Exception {
+    void aStopLogsTheStackTraceOfABlockedWorker() throws Exception {
         AtomicBoolean hangs = new AtomicBoolean();
         Semaphore responses = new Semaphore(0);
         DataSource hanging = ObservedDataSource.of(shop.pool, step -> {
@@ -269,6 +269,31 @@ class OnH2Test extends DatabaseContract {
             (failing.get() == shop ? other : shop).awaitEmpty("outputs");
             processor.close();
         }
+    }
+
+    /** Each pause ends while a worker gives up its records, so that another worker can take them at once. */
+    @Test
+    void shortPausesDoNotLetTwoWorkersApplyOnePartition() throws Exception {
+        List<String> orders = Shop.numbered("order", 600);
+        shop.order(0, orders);
+        CompletableFuture<Processor> processor = new CompletableFuture<>();
+        AtomicInteger pausesLeft = new AtomicInteger(2_000);
+        DataSource pausing = ObservedDataSource.of(shop.pool, step -> {
+            if (step.equals("before rollback")) {
+                processor.get().resume();
+            } else if (step.equals("before executeQuery")
+                    && Thread.currentThread().getName().startsWith("kafka-txn-transform")
+                    && pausesLeft.decrementAndGet() >= 0) {
+                processor.get().pause();
+            }
+        });
+        processor.complete(
+                shop.start(shop.processor(shop.database(pausing), shop::pay).parallelism(4)));
+
+        Shop.await(() -> pausesLeft.get() < 0 || processor.get().stopReason().isPresent());
+
+        assertThat(processor.get().stopReason()).isEmpty();
+        shop.assertPaid(orders.toArray(String[]::new));
     }
 
     @Test
