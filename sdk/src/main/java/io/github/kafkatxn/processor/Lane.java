@@ -197,7 +197,7 @@ final class Lane {
                         record);
             } else if (!record.queue.lost && stop.isPast(0.5)) {
                 LOG.warn(
-                        "{}: the work on {} has not ended within half of the shutdown timeout."
+                        "{}: the thread that processes {} has not finished within half of the shutdown timeout."
                                 + " The stack trace shows where the thread waits",
                         this,
                         record,

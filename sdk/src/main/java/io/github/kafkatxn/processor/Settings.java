@@ -213,6 +213,9 @@ final class Settings {
                 "session.timeout.ms=" + session + " must be above heartbeat.interval.ms=" + heartbeat);
         int request = number(parsed, ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG);
         int wait = number(parsed, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG);
+        require(
+                !builder.shareGroup || number(parsed, ConsumerConfig.FETCH_MAX_BYTES_CONFIG) > 0,
+                "fetch.max.bytes=0 must be at least 1 in a share group. Otherwise the broker returns no records");
         require(request > 0, "request.timeout.ms=0 must be at least 1");
         require(
                 number(parsed, ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG) > 0,
@@ -377,11 +380,6 @@ final class Settings {
                     ConsumerConfig.MAX_POLL_RECORDS_CONFIG,
                     Math.max(builder.parallelism, Math.min(500, 50 * builder.parallelism)));
             addShareTimeouts(all);
-            require(
-                    !String.valueOf(all.get(ConsumerConfig.FETCH_MAX_BYTES_CONFIG))
-                            .trim()
-                            .matches("0+"),
-                    "fetch.max.bytes=0 must be at least 1 in a share group. Otherwise the broker returns no records");
             return all;
         }
         fix(

@@ -360,7 +360,7 @@ final class TransformWorker {
                 lane.stop(StopReason.of(
                         Kind.GAVE_UP,
                         "The database transaction for " + record + " has not ended after " + running.toSeconds()
-                                + " s. The stack trace of the cause shows where it waits. If it waits for the database, check"
+                                + " s. The stack trace of the cause shows where the thread waits. If it waits for the database, check"
                                 + " for locks, and set a lock timeout and a socket timeout below transformTimeout",
                         stackTrace()));
             }
@@ -372,7 +372,7 @@ final class TransformWorker {
             lane.stop(StopReason.of(
                     Kind.POISON_RECORD,
                     "The transform for " + inputOf(record) + " took longer than transformTimeout=" + limit
-                            + " and ignores the interrupt. The stack trace of the cause shows where it waits. If it"
+                            + " and ignores the interrupt. The stack trace of the cause shows where the thread waits. If it"
                             + " waits for another system, give the client of that system a timeout below transformTimeout"
                             + (isBatch(record) && !lane.settings.shareGroup ? BATCH_ADVICE : ""),
                     stackTrace()));
@@ -402,7 +402,7 @@ final class TransformWorker {
 
     /** {@return an exception with the current stack trace of this worker} */
     Exception stackTrace() {
-        Exception where = new Exception("the stack trace of the transform");
+        Exception where = new Exception("the stack trace of the worker thread");
         where.setStackTrace(Objects.requireNonNull(thread).getStackTrace());
         return where;
     }

@@ -143,7 +143,8 @@ public final class Database {
         // PostgreSQL describes a timeout of the driver as a "user request".
         String advice = cause instanceof SQLException sql && "57014".equals(sql.getSQLState())
                 ? " (the library cancels its statements after " + Sql.TIMEOUT_SECONDS
-                        + " s, so check whether another session holds a lock)"
+                        + " s, and the database may have a shorter"
+                        + " limit; check whether another session holds a lock)"
                 : "";
         return new OutageException("Could not " + action + advice + ": " + cause.getMessage(), cause);
     }
