@@ -238,7 +238,10 @@ final class TransformQueue {
         }
     }
 
-    /** A worker returns records that it has not transformed, because one of them has failed or its turn has ended. */
+    /**
+     * A worker returns records that it has not transformed, for example after a failure or at the end of its turn.
+     * Other workers may take them at once, so the caller must not call {@link #finished} for them.
+     */
     void putBack(List<BufferedRecord> records) {
         lock.lock();
         try {
@@ -362,6 +365,12 @@ final class TransformQueue {
             record.holdsOthers = true;
         } else if (key != null) {
             ArrayDeque<BufferedRecord> sameKey = keys.computeIfAbsent(key, absent -> new ArrayDeque<>(List.of(record)));
+            // An earlier record can be first only if a broker has rejected its output after this one had started. The
+            // later records must then wait for this one.
+            if (BY_OFFSET.compare(sameKey.element(), record) < 0) {
+                sameKey.remove();
+                sameKey.addFirst(record);
+            }
             record.holdsOthers |= sameKey.peek() == record;
         }
     }

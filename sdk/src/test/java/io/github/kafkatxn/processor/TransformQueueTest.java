@@ -71,6 +71,26 @@ class TransformQueueTest {
         assertThat(transforms.take()).containsExactly(ofOtherPartition);
     }
 
+    @Test
+    void aRecordWhoseOutputWasRejectedDoesNotChangeTheOrderOfLaterRecords() throws InterruptedException {
+        BufferedRecord rejected = record(0);
+        BufferedRecord failing = withSameKey(rejected, 1);
+        BufferedRecord ofOtherPartition = record(1);
+        transforms.retryLater(rejected, Duration.ZERO, false);
+        transforms.retryLater(failing, Duration.ofHours(1), false);
+        transforms.finished(transforms.take().get(0));
+
+        transforms.add(List.of(withSameKey(rejected, 2), ofOtherPartition));
+
+        assertThat(transforms.take()).containsExactly(ofOtherPartition);
+        transforms.finished(failing);
+        assertThat(transforms.take()).extracting(next -> next.input.offset()).containsExactly(2L);
+    }
+
+    private static BufferedRecord withSameKey(BufferedRecord other, long offset) {
+        return new BufferedRecord(other.queue, new ConsumerRecord<>("in", 0, offset, other.input.key(), new byte[0]));
+    }
+
     private BufferedRecord record(int partition) {
         PartitionQueue queue = new PartitionQueue(new TopicPartition("in", partition), settings.route("in"));
         return new BufferedRecord(queue, new ConsumerRecord<>("in", partition, 0, new byte[0], new byte[0]));
