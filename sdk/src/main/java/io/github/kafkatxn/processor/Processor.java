@@ -182,12 +182,19 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
      * records while it has no member.
      */
     public final void pause() {
-        lanes.forEach(lane -> lane.setPaused(true));
+        setPaused(true);
     }
 
     /** Ends a {@link #pause()}, and returns immediately. Does nothing if the processor is not paused. */
     public final void resume() {
-        lanes.forEach(lane -> lane.setPaused(false));
+        setPaused(false);
+    }
+
+    private void setPaused(boolean paused) {
+        // If two threads pause and resume at once, all lanes must end in the same state.
+        synchronized (lanes) {
+            lanes.forEach(lane -> lane.setPaused(paused));
+        }
     }
 
     /**
