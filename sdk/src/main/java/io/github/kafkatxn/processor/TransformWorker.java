@@ -382,8 +382,8 @@ final class TransformWorker {
     private void warnAboutSlowTransform(BufferedRecord record, Duration running) {
         if (lane.slowTransforms.allows("slow")) {
             LOG.warn(
-                    "{}: the transform for {} has run for {} s (transformTimeout={}). The stack trace shows where it"
-                            + " waits. If it waits for another system, give the client of that system a shorter timeout",
+                    "{}: the transform for {} has run for {} s (transformTimeout={}). The stack trace shows where the"
+                            + " thread waits. If it waits for another system, give the client of that system a shorter timeout",
                     lane,
                     inputOf(record),
                     running.toSeconds(),

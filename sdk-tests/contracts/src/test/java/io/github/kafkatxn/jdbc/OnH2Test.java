@@ -271,7 +271,7 @@ class OnH2Test extends DatabaseContract {
         }
     }
 
-    /** Each pause ends while a worker gives up its records, so that another worker can take them at once. */
+    /** Each pause ends while a worker puts its records back, so that another worker can take them at once. */
     @Test
     void shortPausesDoNotLetTwoWorkersApplyOnePartition() throws Exception {
         List<String> orders = Shop.numbered("order", 600);

@@ -77,7 +77,7 @@ final class PendingRequest implements RequestCompletionHandler {
             fail(result.versionMismatch());
         } else if (result.wasDisconnected()) {
             fail(new DisconnectException("node " + result.destination() + " has not answered " + builder.apiKey().name
-                    + (result.wasTimedOut() ? " within request.timeout.ms" : ": the connection was lost")));
+                    + (result.wasTimedOut() ? " in time" : ": the connection was lost")));
         } else {
             response.complete(result);
         }
