@@ -38,7 +38,7 @@ public final class ManagedProcessor {
     /** Before Java 24, {@code synchronized} would pin the virtual thread of a web request during a restart. */
     private final Lock lock = new ReentrantLock();
 
-    private boolean contextRunning;
+    private volatile boolean contextRunning;
 
     /** The processor was started, and is not paused. */
     private boolean shouldRun;
@@ -122,8 +122,7 @@ public final class ManagedProcessor {
     public void restart() {
         locked(() -> {
             if (!contextRunning) {
-                throw new IllegalStateException(
-                        "cannot start the processor " + name + ": the application context is not running");
+                throw contextNotRunning();
             }
             try {
                 CompletableFuture.runAsync(this::replaceProcessor, this::startThread)
@@ -151,11 +150,22 @@ public final class ManagedProcessor {
         stop();
         tracker = nextTracker;
         processor = next;
+        // The shutdown may have begun meanwhile. If it begins after this check, requestStop() sees the new processor.
+        if (!contextRunning) {
+            stop();
+            throw contextNotRunning();
+        }
         next.start();
+    }
+
+    private IllegalStateException contextNotRunning() {
+        return new IllegalStateException(
+                "cannot start the processor " + name + ": the application context is not running");
     }
 
     /** Does not wait for the processor, and at most one second for its listeners, which might call System.exit. */
     void requestStop() {
+        contextRunning = false;
         tracker.expectStop();
         Processor current = processor;
         if (current != null) {

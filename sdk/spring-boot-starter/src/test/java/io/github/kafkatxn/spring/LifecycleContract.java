@@ -17,6 +17,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.springframework.boot.health.contributor.Status;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.core.KafkaTemplate;
 
@@ -82,6 +84,30 @@ abstract class LifecycleContract {
                                     .tag("processor", "payments")
                                     .counter()::count,
                             count -> count == 2);
+        });
+    }
+
+    @Test
+    void aRestartStartsNoProcessorAfterTheShutdownHasBegun() {
+        CountDownLatch transforming = new CountDownLatch(1);
+        CountDownLatch closing = new CountDownLatch(1);
+        ProcessorDefinition slow = processor -> processor.on(shop.orders, (order, outputs) -> {
+            transforming.countDown();
+            closing.await();
+        });
+
+        shop.application(slow).run(context -> {
+            shop.produce(shop.orders, "1");
+            assertThat(transforming.await(60, TimeUnit.SECONDS)).isTrue();
+            FutureTask<Boolean> restart = new FutureTask<>(payments(context)::restart, true);
+            new Thread(restart).start();
+            awaitState(context, State.STOPPED);
+
+            context.publishEvent(new ContextClosedEvent(context.getSourceApplicationContext()));
+            closing.countDown();
+
+            assertThatThrownBy(restart::get).hasMessageContaining("context is not running");
+            assertThat(payments(context).status().state()).isEqualTo(State.STOPPED);
         });
     }
 
