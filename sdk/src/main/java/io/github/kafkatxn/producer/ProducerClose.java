@@ -28,7 +28,7 @@ final class ProducerClose {
         core.shareAcknowledgements.close(deadline.within(margin(timeout)));
         Deadline answers = deadline.earlier(margin(timeout));
         boolean aborted = isToBeAborted(before) && abort(core, answers);
-        RuntimeException failure = closeClient(core, graceful(before, answers), deadline);
+        RuntimeException failure = closeClient(core, graceful(before, aborted, answers), deadline);
         // A commit may have its response, although its thread has not woken up yet. An interrupt would hide the
         // response.
         core.calls.close(before == ProducerState.COMMIT_PENDING && failure == null ? SHORT_TIMEOUT : Duration.ZERO);
@@ -65,13 +65,15 @@ final class ProducerClose {
     }
 
     /** How long the client may wait for answers. */
-    private static Duration graceful(ProducerState before, Deadline answers) {
+    private static Duration graceful(ProducerState before, boolean aborted, Deadline answers) {
         if (before == ProducerState.NEW) {
             // Otherwise a call of initTransactions on another thread would wait for max.block.ms.
             return Duration.ZERO;
         }
         Duration left = answers.remaining();
-        return before == ProducerState.DEAD && left.compareTo(SHORT_TIMEOUT) > 0 ? SHORT_TIMEOUT : left;
+        // If another thread has sent a record during the abort, the client keeps it but never delivers it.
+        boolean nothingToDeliver = aborted || before == ProducerState.DEAD;
+        return nothingToDeliver && left.compareTo(SHORT_TIMEOUT) > 0 ? SHORT_TIMEOUT : left;
     }
 
     /**

@@ -1,0 +1,56 @@
+package io.github.kafkatxn.contract;
+
+import static io.github.kafkatxn.contract.ClusterProbe.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionalProducer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.Serializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Test;
+
+/** KafkaProducer buffers a record although an abort is pending, never sends it, and waits for it when it closes. */
+@WithKafka
+class CloseDuringSendTest {
+    @Test
+    @SuppressWarnings("FutureReturnValueIgnored") // The transaction is aborted.
+    void closeDoesNotWaitForARecordOfTheAbortedTransaction(ReferenceCluster kafka) {
+        kafka.createTopics("out:1");
+        FaultRule abort = kafka.faults().on(ApiKey.END_TXN).once().hold();
+        CompletableFuture<Boolean> serializing = new CompletableFuture<>();
+        Serializer<String> waitsForTheAbort = (topic, value) -> {
+            if (value.equals("late")) {
+                serializing.complete(true);
+                eventually("the abort").until(() -> abort.hits() > 0);
+            }
+            return new byte[0];
+        };
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers(kafka.bootstrapServers())
+                .transactionalId("closing")
+                .transactionTimeout(Duration.ofMinutes(10))
+                .property("delivery.timeout.ms", 600_000)
+                .build();
+        try (var producer = TransactionalProducer.create(settings, StringSerializer::new, () -> waitsForTheAbort)) {
+            var transaction = producer.init().orElseThrow().beginTransaction().orElseThrow();
+            transaction.send(new ProducerRecord<>("out", "first"));
+            transaction.flush().orElseThrow();
+            var close = new FutureTask<>(() ->
+                    serializing.get() && producer.close(Duration.ofMinutes(2)).isSuccess());
+            new Thread(close).start();
+
+            transaction.send(new ProducerRecord<>("out", "late"));
+            abort.remove();
+
+            assertThat(close).succeedsWithin(Duration.ofSeconds(45)).isEqualTo(true);
+        }
+    }
+}
