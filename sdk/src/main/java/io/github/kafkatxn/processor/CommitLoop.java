@@ -225,6 +225,8 @@ final class CommitLoop {
 
     private void committed(TransactionContents batch) {
         timeouts.transactionEnded(true);
+        // Notify the input first. A lane that stops closes its input as soon as nothing is left to commit.
+        lane.input().committed(batch);
         commits.committed(batch);
         lane.committed(batch);
     }

@@ -74,7 +74,7 @@ final class DatabaseBatch<K, V> {
         }
         lane.failures.outageWaitEnded(first);
         lane.transforms.putBack(records.subList(finished, records.size()));
-        // If the first record was put back, another worker may already have taken it.
+        // If the first record was put back, another worker may already have taken it and blocked the partition again.
         if (finished > 0) {
             lane.transforms.finished(first);
         }

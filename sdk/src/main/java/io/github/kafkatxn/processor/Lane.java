@@ -291,10 +291,9 @@ final class Lane {
         return Duration.ofMillis(Math.max(1, Math.min(Integer.MAX_VALUE, duration.toMillis())));
     }
 
-    /** Notifies the input and the listeners of a committed transaction. */
+    /** Notifies the listeners of a committed transaction. */
     void committed(TransactionContents batch) {
         backoff.succeeded();
-        input().committed(batch);
         transforms.wakeWorkers();
         int dead = 0;
         for (BufferedRecord record : batch.records) {
