@@ -225,7 +225,8 @@ final class CommitLoop {
 
     private void committed(TransactionContents batch) {
         timeouts.transactionEnded(true);
-        // Notify the input first. A lane that stops closes its input as soon as nothing is left to commit.
+        // Queue the acknowledgements of a share group first. After commits.committed(), a stopping lane can close its
+        // consumer.
         lane.input().committed(batch);
         commits.committed(batch);
         lane.committed(batch);

@@ -291,7 +291,7 @@ final class Lane {
         return Duration.ofMillis(Math.max(1, Math.min(Integer.MAX_VALUE, duration.toMillis())));
     }
 
-    /** Notifies the listeners of a committed transaction. */
+    /** After a commit, resets the back-off, wakes the workers, and notifies the listeners. */
     void committed(TransactionContents batch) {
         backoff.succeeded();
         transforms.wakeWorkers();

@@ -507,6 +507,12 @@ final class ShareInput implements Input {
             if (!requests.contains(acknowledgeRequest)) {
                 requests.add(acknowledgeRequest);
             }
+            if (closed) {
+                List<BufferedRecord> late = new ArrayList<>();
+                unacknowledged.drainTo(late);
+                possibleDuplicates(
+                        late, error(new TimeoutException("the lane stopped before it could acknowledge the records")));
+            }
         }
         commits.remove(batch.last.keySet());
     }

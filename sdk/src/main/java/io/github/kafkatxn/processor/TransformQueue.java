@@ -365,8 +365,8 @@ final class TransformQueue {
             record.holdsOthers = true;
         } else if (key != null) {
             ArrayDeque<BufferedRecord> sameKey = keys.computeIfAbsent(key, absent -> new ArrayDeque<>(List.of(record)));
-            // If a broker has rejected an output of an earlier record, that record can head the queue of the key.
-            // Replace it, because the later records must wait for the record that has failed now.
+            // If a broker has rejected an output of an earlier record, that record can be first in the key's queue.
+            // Put the newly failed record in its place, because the later records must wait for it.
             if (BY_OFFSET.compare(sameKey.element(), record) < 0) {
                 sameKey.remove();
                 sameKey.addFirst(record);

@@ -8,11 +8,17 @@ import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.processor.Guarantee;
 import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.StopReason;
+import io.github.kafkatxn.producer.TransactionListener;
+import io.github.kafkatxn.producer.TransactionStats;
+import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -29,6 +35,40 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ShareProcessorAtLeastOnceTest extends ShareFaults {
     ShareProcessorAtLeastOnceTest() {
         super(2);
+    }
+
+    @Test
+    void aCommitThatEndsAfterTheConsumerHasClosedIsAPossibleDuplicate() {
+        Topics topics = shareTopicsWithShortLocks();
+        feed(topics, 0, 1);
+        ProcessorEvents events = new ProcessorEvents();
+        CompletableFuture<Boolean> committed = new CompletableFuture<>();
+        CompletableFuture<Boolean> consumerClosed = new CompletableFuture<>();
+        var builder = withLongTimeouts(settings(topics))
+                .shutdownTimeout(Duration.ofSeconds(4))
+                .listener(events)
+                .listener(new ProcessorListener() {
+                    @Override
+                    public void onClientClosed(int lane, String clientId) {
+                        consumerClosed.complete(true);
+                    }
+                })
+                .transactionListener(new TransactionListener() {
+                    @Override
+                    public void onEnd(String id, Outcome outcome, TransactionStats stats, Optional<TxnError> error) {
+                        if (outcome == Outcome.COMMITTED) {
+                            committed.complete(true);
+                            consumerClosed.join();
+                        }
+                    }
+                });
+
+        var processor = startShare(topics, builder, topics.copy());
+        eventually("the commit").until(committed::isDone);
+        processor.stop();
+        eventually("the end of the commit").until(() -> events.processed() == 1);
+
+        assertThat(events.possibleDuplicates()).hasSize(1);
     }
 
     @Test
