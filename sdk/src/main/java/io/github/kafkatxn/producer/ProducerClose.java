@@ -28,7 +28,12 @@ final class ProducerClose {
         core.shareAcknowledgements.close(deadline.within(margin(timeout)));
         Deadline answers = deadline.earlier(margin(timeout));
         boolean aborted = isToBeAborted(before) && abort(core, answers);
-        RuntimeException failure = closeClient(core, graceful(before, aborted, answers), deadline);
+        // The client can use its whole timeout without need in two cases: another thread has sent a record during the
+        // abort, or commits an empty transaction.
+        boolean nothingToDeliver = aborted
+                || before == ProducerState.DEAD
+                || (before == ProducerState.COMMIT_PENDING && core.hasNothingToCommit());
+        RuntimeException failure = closeClient(core, graceful(before, nothingToDeliver, answers), deadline);
         // A commit may have its response, although its thread has not woken up yet. An interrupt would hide the
         // response.
         core.calls.close(before == ProducerState.COMMIT_PENDING && failure == null ? SHORT_TIMEOUT : Duration.ZERO);
@@ -65,14 +70,12 @@ final class ProducerClose {
     }
 
     /** How long the client may wait for answers. */
-    private static Duration graceful(ProducerState before, boolean aborted, Deadline answers) {
+    private static Duration graceful(ProducerState before, boolean nothingToDeliver, Deadline answers) {
         if (before == ProducerState.NEW) {
             // Otherwise a call of initTransactions on another thread would wait for max.block.ms.
             return Duration.ZERO;
         }
         Duration left = answers.remaining();
-        // If another thread has sent a record during the abort, the client keeps it but never delivers it.
-        boolean nothingToDeliver = aborted || before == ProducerState.DEAD;
         return nothingToDeliver && left.compareTo(SHORT_TIMEOUT) > 0 ? SHORT_TIMEOUT : left;
     }
 

@@ -146,6 +146,11 @@ final class ProducerCore<K, V> {
         return ownerNotifies ? null : current;
     }
 
+    /** {@return whether no transaction is open, or the open one is empty} */
+    synchronized boolean hasNothingToCommit() {
+        return current == null || current.isEmpty();
+    }
+
     /** {@return the state before this call; CLOSED if the producer was already closed} */
     synchronized ProducerState closed() {
         ProducerState before = state;

@@ -74,6 +74,7 @@ public final class Transaction<K, V> {
     private final double earlierSplits;
 
     private long records;
+    private boolean hasInputs;
     private boolean flushed = true;
 
     Transaction(ProducerCore<K, V> core) {
@@ -181,6 +182,7 @@ public final class Transaction<K, V> {
     public TxnResult<Map<TopicPartition, OffsetAndMetadata>> sendOffsetsToTransaction(
             Map<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata group, Map<String, Uuid> topicIds) {
         TxnError refused = refusal(Operation.SEND_OFFSETS);
+        hasInputs = true;
         return refused != null ? rejectedInputs(refused) : inputs.offsets(offsets, group, topicIds);
     }
 
@@ -212,6 +214,7 @@ public final class Transaction<K, V> {
             Supplier<Optional<ConsumerGroupMetadata>> group,
             Map<String, Uuid> topicIds) {
         TxnError refused = refusal(Operation.SEND_OFFSETS);
+        hasInputs = true;
         return refused != null ? rejectedInputs(refused) : inputs.offsets(offsets, group, topicIds);
     }
 
@@ -234,6 +237,7 @@ public final class Transaction<K, V> {
     public TxnResult<ShareAcknowledgements> sendShareAcknowledgementsToTransaction(
             ShareAcknowledgements acknowledgements, ShareGroupMetadata member) {
         TxnError refused = refusal(Operation.SEND_SHARE_ACKNOWLEDGEMENTS);
+        hasInputs = true;
         return refused != null ? rejectedInputs(refused) : inputs.acknowledgements(acknowledgements, member);
     }
 
@@ -468,6 +472,11 @@ public final class Transaction<K, V> {
                         + " or less than 200 bytes below it. "
                 : "";
         return split + TimeoutAdvice.ofDelivery(core.settings);
+    }
+
+    /** {@return whether the transaction has no records, offsets or acknowledgements} */
+    boolean isEmpty() {
+        return records == 0 && !hasInputs;
     }
 
     TransactionStats stats() {

@@ -11,15 +11,18 @@ import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 
-/** KafkaProducer buffers a record although an abort is pending, never sends it, and waits for it when it closes. */
+/** Another thread closes the producer. In these cases, KafkaProducer would wait for its whole close timeout. */
 @WithKafka
-class CloseDuringSendTest {
+class CloseFromAnotherThreadTest {
     @Test
     @SuppressWarnings("FutureReturnValueIgnored") // The transaction is aborted.
     void closeDoesNotWaitForARecordOfTheAbortedTransaction(ReferenceCluster kafka) {
@@ -51,6 +54,23 @@ class CloseDuringSendTest {
             abort.remove();
 
             assertThat(close).succeedsWithin(Duration.ofSeconds(45)).isEqualTo(true);
+        }
+    }
+
+    @RepeatedTest(8)
+    void closeDoesNotWaitForTheCommitOfAnEmptyTransaction(ReferenceCluster kafka) {
+        try (var producer = Calls.createProducer(kafka, settings -> settings)) {
+            producer.init().orElseThrow();
+            CountDownLatch commits = new CountDownLatch(5_000);
+            var close = new FutureTask<>(() -> commits.await(60, TimeUnit.SECONDS)
+                    && producer.close(Duration.ofMinutes(2)).isSuccess());
+            new Thread(close).start();
+
+            while (producer.beginTransaction().fold(open -> open.commit().isSuccess(), error -> false)) {
+                commits.countDown();
+            }
+
+            assertThat(close).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(true);
         }
     }
 }
