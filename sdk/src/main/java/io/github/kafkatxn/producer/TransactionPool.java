@@ -91,6 +91,7 @@ public final class TransactionPool<K, V> implements AutoCloseable {
     private int users = 1;
 
     private boolean closed;
+    private boolean producersClosed;
 
     private TransactionPool(
             List<ProducerSettings> settings,
@@ -225,11 +226,21 @@ public final class TransactionPool<K, V> implements AutoCloseable {
         boolean interrupted = Thread.interrupted();
         try {
             Deadline deadline = Deadline.in(closeTimeout);
-            if (awaitCalls(deadline.earlier(closeTimeout.dividedBy(4)))) {
-                queue.stop();
-                closeProducers(deadline);
-                leave();
+            synchronized (this) {
+                if (closed) {
+                    // The JVM may exit when this call returns, for example in a shutdown hook.
+                    deadline.await(this, () -> producersClosed);
+                    return;
+                }
+                closed = true;
+                deadline.earlier(closeTimeout.dividedBy(4)).await(this, () -> users <= 1);
             }
+            queue.stop();
+            closeProducers(deadline);
+            synchronized (this) {
+                producersClosed = true;
+            }
+            leave();
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
@@ -267,13 +278,5 @@ public final class TransactionPool<K, V> implements AutoCloseable {
         }
         Utils.closeQuietly(keySerializer, "key serializer");
         Utils.closeQuietly(valueSerializer, "value serializer");
-    }
-
-    /** {@return false if the pool was already closed} */
-    private synchronized boolean awaitCalls(Deadline deadline) {
-        boolean first = !closed;
-        closed = true;
-        deadline.await(this, () -> !first || users <= 1);
-        return first;
     }
 }

@@ -19,6 +19,7 @@ import io.github.kafkatxn.result.BatchResult.InDoubt;
 import io.github.kafkatxn.result.BatchResult.NotCommitted;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -250,6 +251,21 @@ class PoolFailuresTest extends ProducerContract {
 
             assertThat(call.join()).isInstanceOf(Committed.class);
         }
+    }
+
+    @Test
+    void aSecondCloseWaitsForTheFirstOne() {
+        TransactionPool<String, String> pool = pool(settings().closeTimeout(LONG), 1);
+        List<Thread> closing = List.of(new Thread(pool::close), new Thread(pool::close));
+
+        BatchResult result = pool.run(LONG, batch -> {
+            closing.forEach(Thread::start);
+            eventually("two waiting calls of close")
+                    .until(() -> closing.stream().allMatch(thread -> thread.getState() == Thread.State.TIMED_WAITING));
+        });
+
+        assertThat(result).isInstanceOf(Committed.class);
+        eventually("the end of both calls").until(() -> closing.stream().noneMatch(Thread::isAlive));
     }
 
     /** The broker appends the record after the close has begun. The pool then sends no commit. */
