@@ -28,8 +28,10 @@ final class ProducerClose {
         core.shareAcknowledgements.close(deadline.within(margin(timeout)));
         Deadline answers = deadline.earlier(margin(timeout));
         boolean aborted = isToBeAborted(before) && abort(core, answers);
-        // The client can use its whole timeout without need in two cases: another thread has sent a record during the
-        // abort, or commits an empty transaction.
+        // KafkaProducer.close can wait for its whole timeout although it has nothing to deliver. It keeps, but never
+        // sends, a record that another thread has sent during the abort. It also waits if another thread is committing
+        // an
+        // empty transaction.
         boolean nothingToDeliver = aborted
                 || before == ProducerState.DEAD
                 || (before == ProducerState.COMMIT_PENDING && core.hasNothingToCommit());

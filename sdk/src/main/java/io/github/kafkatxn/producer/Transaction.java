@@ -74,7 +74,6 @@ public final class Transaction<K, V> {
     private final double earlierSplits;
 
     private long records;
-    private boolean hasInputs;
     private boolean flushed = true;
 
     Transaction(ProducerCore<K, V> core) {
@@ -182,7 +181,6 @@ public final class Transaction<K, V> {
     public TxnResult<Map<TopicPartition, OffsetAndMetadata>> sendOffsetsToTransaction(
             Map<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata group, Map<String, Uuid> topicIds) {
         TxnError refused = refusal(Operation.SEND_OFFSETS);
-        hasInputs = true;
         return refused != null ? rejectedInputs(refused) : inputs.offsets(offsets, group, topicIds);
     }
 
@@ -214,7 +212,6 @@ public final class Transaction<K, V> {
             Supplier<Optional<ConsumerGroupMetadata>> group,
             Map<String, Uuid> topicIds) {
         TxnError refused = refusal(Operation.SEND_OFFSETS);
-        hasInputs = true;
         return refused != null ? rejectedInputs(refused) : inputs.offsets(offsets, group, topicIds);
     }
 
@@ -237,7 +234,6 @@ public final class Transaction<K, V> {
     public TxnResult<ShareAcknowledgements> sendShareAcknowledgementsToTransaction(
             ShareAcknowledgements acknowledgements, ShareGroupMetadata member) {
         TxnError refused = refusal(Operation.SEND_SHARE_ACKNOWLEDGEMENTS);
-        hasInputs = true;
         return refused != null ? rejectedInputs(refused) : inputs.acknowledgements(acknowledgements, member);
     }
 
@@ -476,7 +472,7 @@ public final class Transaction<K, V> {
 
     /** {@return whether the transaction has no records, offsets or acknowledgements} */
     boolean isEmpty() {
-        return records == 0 && !hasInputs;
+        return records == 0 && inputs.isEmpty();
     }
 
     TransactionStats stats() {

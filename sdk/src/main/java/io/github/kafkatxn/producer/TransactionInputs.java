@@ -38,6 +38,7 @@ final class TransactionInputs<K, V> {
     private final Transaction<K, V> transaction;
     private final TransactionEnd<K, V> end;
     private @Nullable OffsetsPath offsetsPath;
+    private boolean hasAcknowledgements;
 
     TransactionInputs(ProducerCore<K, V> core, Transaction<K, V> transaction, TransactionEnd<K, V> end) {
         this.core = core;
@@ -125,8 +126,14 @@ final class TransactionInputs<K, V> {
         if (exception != null) {
             return failed(Operation.SEND_SHARE_ACKNOWLEDGEMENTS, exception);
         }
+        hasAcknowledgements = true;
         core.listeners.shareAcknowledgements(acknowledgements.records());
         return TxnResult.success(acknowledgements);
+    }
+
+    /** {@return whether no offsets or acknowledgements have been added} */
+    boolean isEmpty() {
+        return offsetsPath == null && !hasAcknowledgements;
     }
 
     Optional<OffsetsPath> offsetsPath() {

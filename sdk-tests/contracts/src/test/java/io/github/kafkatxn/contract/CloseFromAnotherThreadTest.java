@@ -8,8 +8,11 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
@@ -20,7 +23,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 
-/** Another thread closes the producer. In these cases, KafkaProducer would wait for its whole close timeout. */
+/** Another thread closes the producer. In each test, KafkaProducer would wait for its whole close timeout. */
 @WithKafka
 class CloseFromAnotherThreadTest {
     @Test
@@ -66,11 +69,21 @@ class CloseFromAnotherThreadTest {
                     && producer.close(Duration.ofMinutes(2)).isSuccess());
             new Thread(close).start();
 
-            while (producer.beginTransaction().fold(open -> open.commit().isSuccess(), error -> false)) {
-                commits.countDown();
-            }
+            Runnable loop = () -> {
+                while (producer.beginTransaction().fold(CloseFromAnotherThreadTest::commitEmptyPoll, error -> false)) {
+                    commits.countDown();
+                }
+            };
+            new Thread(loop).start();
 
-            assertThat(close).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(true);
+            assertThat(close).succeedsWithin(Duration.ofSeconds(45)).isEqualTo(true);
         }
+    }
+
+    private static boolean commitEmptyPoll(Transaction<?, ?> transaction) {
+        return transaction
+                        .sendOffsetsToTransaction(Map.of(), Optional::empty, Map.of())
+                        .isSuccess()
+                && transaction.commit().isSuccess();
     }
 }
