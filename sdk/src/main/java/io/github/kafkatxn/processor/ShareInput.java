@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -106,6 +107,10 @@ final class ShareInput implements Input {
     private final WarningLimiter warnings = new WarningLimiter();
     private final Map<TransactionContents, Pending> inTransaction = new ConcurrentHashMap<>();
     private volatile TransactionalShareConsumer<byte[], byte[]> consumer;
+
+    /** Done when the last wait for the response to acknowledgements has ended. */
+    private volatile CompletableFuture<Boolean> acknowledgementWait = CompletableFuture.completedFuture(true);
+
     private volatile boolean closed;
     private boolean failing;
 
@@ -437,6 +442,10 @@ final class ShareInput implements Input {
     /** Sends the acknowledgements of these records outside of transactions. */
     private Optional<TxnError> sendAcknowledgements(Collection<BufferedRecord> records) {
         Map<TopicPartition, Throwable> refused = new HashMap<>();
+        acknowledgementWait = new CompletableFuture<>();
+        if (lane.isStopping()) {
+            wakeup();
+        }
         try {
             consumer.commitSync(acknowledgementTimeout())
                     .forEach(
@@ -444,6 +453,11 @@ final class ShareInput implements Input {
         } catch (TimeoutException e) {
             // The consumer either throws a timeout, or returns it for each partition.
             records.forEach(record -> refused.put(record.queue.partition, e));
+        } catch (WakeupException e) {
+            Throwable why = new TimeoutException("the lane stopped before a broker responded to the acknowledgements");
+            records.forEach(record -> refused.put(record.queue.partition, why));
+        } finally {
+            acknowledgementWait.complete(true);
         }
         return refused.values().stream()
                 .findFirst()
@@ -584,9 +598,9 @@ final class ShareInput implements Input {
 
     /** Takes the records back from a transaction that has ended, and releases those that match the predicate. */
     private void takeBack(TransactionContents batch, Predicate<BufferedRecord> released) throws InterruptedException {
-        Pending pending = inTransaction.remove(batch);
         try {
             runOnLaneThread(() -> {
+                Pending pending = inTransaction.remove(batch);
                 if (pending != null) {
                     consumer.takeBack(pending.acknowledgements());
                     // Polls and renewals during the transaction have not renewed these locks.
@@ -674,10 +688,17 @@ final class ShareInput implements Input {
         return ErrorClassifier.classify(Operation.SEND_SHARE_ACKNOWLEDGEMENTS, cause, Condition.USABLE);
     }
 
-    /** A poll ends soon by itself. A wakeup could end a commit of acknowledgements instead. */
+    /** A poll ends soon by itself. A wait for acknowledgements gets half of the time that the stop has left. */
     @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // The wakeup cannot fail.
     public void wakeup() {
-        // Nothing to do.
+        acknowledgementWait
+                .completeOnTimeout(false, lane.stop.remaining().toMillis() / 2, TimeUnit.MILLISECONDS)
+                .thenAccept(ended -> {
+                    if (!ended) {
+                        consumer.wakeup();
+                    }
+                });
     }
 
     /** Releases the records that are still acquired. */

@@ -72,6 +72,23 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
     }
 
     @Test
+    void aStopReportsAnUnansweredAcknowledgementBeforeCloseReturns() {
+        Topics topics = shareTopicsWithShortLocks();
+        feed(topics, 0, 1);
+        ProcessorEvents events = new ProcessorEvents();
+        FaultRule unanswered = cluster().faults().on(ApiKey.SHARE_ACKNOWLEDGE).hold();
+        var builder = withLongTimeouts(settings(topics))
+                .shutdownTimeout(Duration.ofSeconds(6))
+                .listener(events);
+        var processor = startShare(topics, builder, topics.copy());
+        unanswered.awaitHit();
+
+        processor.close();
+
+        assertThat(events.possibleDuplicates()).hasSize(1);
+    }
+
+    @Test
     void anAcknowledgementThatComesTooLateIsAPossibleDuplicate() {
         Topics topics = shareTopicsWithShortLocks();
         feed(topics, 0, 20);
