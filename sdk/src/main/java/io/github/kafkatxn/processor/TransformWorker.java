@@ -283,6 +283,9 @@ final class TransformWorker {
 
     private void transformed(BufferedRecord last, @Nullable List<BufferedRecord> batch) {
         last.batch = batch;
+        // Finish first. Afterwards a commit thread may return the record for another attempt, which blocks others
+        // again.
+        transforms.finished(batch == null ? last : batch.get(0));
         commits.transformed(last);
         if (batch != null) {
             // Mark the first record last: from then on, the producer can send the outputs of the whole batch.
@@ -291,7 +294,6 @@ final class TransformWorker {
                 commits.transformed(batch.get(i));
             }
         }
-        transforms.finished(batch == null ? last : batch.get(0));
     }
 
     /** Ends the attempt. Afterwards the lane cannot interrupt this thread. */
