@@ -225,8 +225,7 @@ final class CommitLoop {
 
     private void committed(TransactionContents batch) {
         timeouts.transactionEnded(true);
-        // Queue the acknowledgements of a share group first. After commits.committed(), a stopping lane can close its
-        // consumer.
+        // Keep this order. After commits.committed(), a stopping lane can close its share consumer.
         lane.input().committed(batch);
         commits.committed(batch);
         lane.committed(batch);
