@@ -22,16 +22,34 @@ final class ProducerClose {
         Deadline deadline = Deadline.in(timeout);
         ProducerState before = core.closed();
         if (before == ProducerState.CLOSED) {
-            return TxnResult.success(Duration.ZERO);
+            return awaitFirstClose(core, deadline);
         }
+        try {
+            return close(core, before, deadline);
+        } finally {
+            core.closeEnded();
+        }
+    }
+
+    /** The JVM may exit when a second close returns, for example in a shutdown hook. */
+    private static TxnResult<Duration> awaitFirstClose(ProducerCore<?, ?> core, Deadline deadline) {
+        return result(
+                deadline,
+                core.awaitCloseEnd(deadline)
+                        ? null
+                        : new TimeoutException("an earlier call of close has not ended within "
+                                + deadline.limit().toMillis() + " ms"));
+    }
+
+    private static <K, V> TxnResult<Duration> close(ProducerCore<K, V> core, ProducerState before, Deadline deadline) {
+        Duration timeout = deadline.limit();
         core.offsets.close(deadline.within(margin(timeout)));
         core.shareAcknowledgements.close(deadline.within(margin(timeout)));
         Deadline answers = deadline.earlier(margin(timeout));
         boolean aborted = isToBeAborted(before) && abort(core, answers);
         // KafkaProducer.close can wait for its whole timeout although it has nothing to deliver. It keeps, but never
-        // sends, a record that another thread has sent during the abort. It also waits if another thread is committing
-        // an
-        // empty transaction.
+        // sends, a record that another thread has sent during the abort. It also waits while another thread commits
+        // an empty transaction.
         boolean nothingToDeliver = aborted
                 || before == ProducerState.DEAD
                 || (before == ProducerState.COMMIT_PENDING && core.hasNothingToCommit());
@@ -44,8 +62,12 @@ final class ProducerClose {
             Outcome outcome = aborted ? Outcome.ABORTED : Outcome.ABANDONED;
             core.listeners.end(outcome, open.stats(), open.failure().orElse(null));
         }
+        return result(deadline, failure);
+    }
+
+    private static TxnResult<Duration> result(Deadline deadline, @Nullable RuntimeException failure) {
         return failure == null
-                ? TxnResult.success(timeout.minus(deadline.remaining()))
+                ? TxnResult.success(deadline.limit().minus(deadline.remaining()))
                 : TxnResult.failure(ErrorClassifier.classify(Operation.CLOSE, failure, Condition.UNUSABLE));
     }
 

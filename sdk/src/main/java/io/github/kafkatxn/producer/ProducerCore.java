@@ -11,6 +11,7 @@ import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.KafkaException;
@@ -37,6 +38,8 @@ final class ProducerCore<K, V> {
 
     /** Read on every send, changed a few times a transaction. */
     private volatile ProducerState state = ProducerState.NEW;
+
+    private @Nullable Thread closingThread;
 
     /**
      * The owner thread notifies the listeners of a new transaction, or waits for the response to a commit or abort.
@@ -155,8 +158,24 @@ final class ProducerCore<K, V> {
     synchronized ProducerState closed() {
         ProducerState before = state;
         state = ProducerState.CLOSED;
+        if (before != ProducerState.CLOSED) {
+            closingThread = Thread.currentThread();
+        }
         notifyAll();
         return before;
+    }
+
+    synchronized void closeEnded() {
+        closingThread = null;
+        notifyAll();
+    }
+
+    /** {@return whether no other thread is closing the producer any more} Waits for that until the deadline. */
+    synchronized boolean awaitCloseEnd(Deadline deadline) {
+        // The first close calls listeners, which may close the producer again.
+        BooleanSupplier ended = () -> closingThread == null || closingThread == Thread.currentThread();
+        deadline.await(this, ended);
+        return ended.getAsBoolean();
     }
 
     /**

@@ -91,7 +91,7 @@ public final class TransactionPool<K, V> implements AutoCloseable {
     private int users = 1;
 
     private boolean closed;
-    private boolean producersClosed;
+    private boolean closeEnded;
 
     private TransactionPool(
             List<ProducerSettings> settings,
@@ -229,7 +229,7 @@ public final class TransactionPool<K, V> implements AutoCloseable {
             synchronized (this) {
                 if (closed) {
                     // The JVM may exit when this call returns, for example in a shutdown hook.
-                    deadline.await(this, () -> producersClosed);
+                    deadline.await(this, () -> closeEnded);
                     return;
                 }
                 closed = true;
@@ -237,10 +237,11 @@ public final class TransactionPool<K, V> implements AutoCloseable {
             }
             queue.stop();
             closeProducers(deadline);
-            synchronized (this) {
-                producersClosed = true;
-            }
             leave();
+            synchronized (this) {
+                closeEnded = true;
+                notifyAll();
+            }
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();

@@ -23,7 +23,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 
-/** Another thread closes the producer. In each test, KafkaProducer would wait for its whole close timeout. */
+/** Another thread closes the producer. */
 @WithKafka
 class CloseFromAnotherThreadTest {
     @Test
@@ -57,6 +57,28 @@ class CloseFromAnotherThreadTest {
             abort.remove();
 
             assertThat(close).succeedsWithin(Duration.ofSeconds(45)).isEqualTo(true);
+        }
+    }
+
+    @Test
+    @SuppressWarnings("FutureReturnValueIgnored") // The transaction is aborted.
+    void aSecondCloseWaitsForTheAbortOfTheFirstOne(ReferenceCluster kafka) {
+        kafka.createTopics("out:1");
+        FaultRule abort = kafka.faults().on(ApiKey.END_TXN).once().hold();
+        try (var producer = Calls.createProducer(kafka, settings -> settings)) {
+            var transaction = producer.init().orElseThrow().beginTransaction().orElseThrow();
+            transaction.send(new ProducerRecord<>("out", "a"));
+            transaction.flush().orElseThrow();
+            new Thread(() -> producer.close(Duration.ofMinutes(2))).start();
+            abort.awaitHit();
+
+            assertThat(producer.close(Duration.ofMillis(100))
+                            .error()
+                            .orElseThrow()
+                            .message())
+                    .contains("an earlier call of close has not ended within 100 ms");
+            abort.release();
+            assertThat(producer.close(Duration.ofMinutes(2)).isSuccess()).isTrue();
         }
     }
 
