@@ -108,7 +108,7 @@ final class ShareInput implements Input {
     private final Map<TransactionContents, Pending> inTransaction = new ConcurrentHashMap<>();
     private volatile TransactionalShareConsumer<byte[], byte[]> consumer;
 
-    /** Done when the last wait for the response to acknowledgements has ended. */
+    /** The wait for the response to acknowledgements: true when it has ended, false if a stop must end it. */
     private volatile CompletableFuture<Boolean> acknowledgementWait = CompletableFuture.completedFuture(true);
 
     private volatile boolean closed;
@@ -123,6 +123,7 @@ final class ShareInput implements Input {
     private boolean canRenew = true;
     private boolean renewalTested;
     private long lockedSince = System.nanoTime();
+    private long lastFetch = System.nanoTime();
     private volatile long lockNanos = TimeUnit.MILLISECONDS.toNanos(DEFAULT_LOCK_MILLIS);
 
     ShareInput(Lane lane) throws InterruptedException {
@@ -191,6 +192,12 @@ final class ShareInput implements Input {
             lockedSince = start;
             lockNanos = TimeUnit.MILLISECONDS.toNanos(
                     consumer.acquisitionLockTimeoutMs().orElse(DEFAULT_LOCK_MILLIS));
+            // The consumer sometimes acquires records in advance, right after the previous poll.
+            // A renewal shows whether their locks have expired since then.
+            if (limitsRecords && !acquired.isEmpty() && start - lastFetch > renewalNanos()) {
+                renewLocks();
+            }
+            lastFetch = start;
             lane.transforms.add(records);
         } catch (WakeupException e) {
             LOG.debug("{}: woken up", lane);
@@ -457,7 +464,7 @@ final class ShareInput implements Input {
             Throwable why = new TimeoutException("the lane stopped before a broker responded to the acknowledgements");
             records.forEach(record -> refused.put(record.queue.partition, why));
         } finally {
-            acknowledgementWait.complete(true);
+            acknowledgementWait.obtrudeValue(true);
         }
         return refused.values().stream()
                 .findFirst()
@@ -554,6 +561,9 @@ final class ShareInput implements Input {
             TxnError error = sendAcknowledgements(locked).orElse(null);
             if (error != null) {
                 possibleDuplicates(locked, error);
+            }
+            // During a stop, close() releases the other records.
+            if (error != null && !lane.isStopping()) {
                 // The broker has probably released all records of these partitions. Each further commit would
                 // duplicate outputs. A release increases the delivery count, so the lane still processes records that
                 // are close to maxDeliveries.
@@ -688,7 +698,7 @@ final class ShareInput implements Input {
         return ErrorClassifier.classify(Operation.SEND_SHARE_ACKNOWLEDGEMENTS, cause, Condition.USABLE);
     }
 
-    /** A poll ends soon by itself. A wait for acknowledgements gets half of the time that the stop has left. */
+    /** A poll ends soon by itself. Ends a wait for acknowledgements after half of the remaining time. */
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // The wakeup cannot fail.
     public void wakeup() {

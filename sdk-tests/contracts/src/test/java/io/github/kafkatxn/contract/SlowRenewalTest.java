@@ -174,6 +174,37 @@ class SlowRenewalTest {
         }
     }
 
+    /** The consumer may have acquired the second record in advance, so its lock may have expired. */
+    @Test
+    void afterASlowRecordTheLaneRenewsTheNextLocksBeforeItTransforms(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1", "dead:1");
+        kafka.configureShareGroup("ahead");
+        kafka.produce("in", null, "slow");
+        FaultRule renewals = kafka.faults()
+                .on(ApiKey.SHARE_ACKNOWLEDGE)
+                .where(ShareAcknowledgeRequestData.class, ShareAcknowledgeRequestData::isRenewAck)
+                .everyTime()
+                .observe();
+        List<Integer> renewalsBefore = new CopyOnWriteArrayList<>();
+
+        try (var processor = builder(kafka, "ahead")
+                // Then the lane renews the lock long before it expires.
+                .consumerProperty("max.poll.interval.ms", 9_000)
+                .on(IN, (record, outputs) -> {
+                    if (record.value().equals("slow")) {
+                        renewals.awaitHit();
+                        kafka.produce("in", null, "next");
+                    }
+                    renewalsBefore.add(renewals.hits());
+                })
+                .build()) {
+            processor.start();
+            eventually("both transforms").until(() -> renewalsBefore.size() == 2);
+
+            assertThat(renewalsBefore.get(1)).isGreaterThan(renewalsBefore.get(0));
+        }
+    }
+
     private static long records(ShareAcknowledgeRequestData request) {
         return request.topics().stream()
                 .flatMap(topic -> topic.partitions().stream())
