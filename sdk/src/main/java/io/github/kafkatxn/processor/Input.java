@@ -48,7 +48,7 @@ interface Input {
      */
     Optional<Boolean> wasCommitted(TransactionContents batch) throws InterruptedException;
 
-    /** Ends a {@link #poll()} that waits. Any thread may call this. */
+    /** Shortens the waits of the lane's thread during a stop. Any thread may call this. */
     void wakeup();
 
     /** Leaves the group. */

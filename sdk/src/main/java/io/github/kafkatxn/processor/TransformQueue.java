@@ -366,7 +366,7 @@ final class TransformQueue {
         } else if (key != null) {
             ArrayDeque<BufferedRecord> sameKey = keys.computeIfAbsent(key, absent -> new ArrayDeque<>(List.of(record)));
             // If a broker has rejected an output of an earlier record, that record can be first in the key's queue.
-            // Replace it, because the later records must wait for the newly failed one.
+            // Replace that record, because the later records must wait for the newly failed one.
             if (BY_OFFSET.compare(sameKey.element(), record) < 0) {
                 sameKey.remove();
                 sameKey.addFirst(record);

@@ -283,8 +283,7 @@ final class TransformWorker {
 
     private void transformed(BufferedRecord last, @Nullable List<BufferedRecord> batch) {
         last.batch = batch;
-        // Finish first. Afterwards a commit thread may return the record for another attempt, which blocks others
-        // again.
+        // Unblock the later records first. After commits.transformed(), a retry of this record can block them again.
         transforms.finished(batch == null ? last : batch.get(0));
         commits.transformed(last);
         if (batch != null) {

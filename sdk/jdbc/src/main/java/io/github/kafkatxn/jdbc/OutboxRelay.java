@@ -133,7 +133,7 @@ final class OutboxRelay {
             RelayRow row = tables.relayRow();
             if (heartbeat < 0 && failures == 0 && !row.free()) {
                 LOG.info(
-                        "{}: another relay is active, or it ended before close() finished. This relay takes over"
+                        "{}: another relay is active, or the previous relay ended before its close() finished. This relay takes over"
                                 + " after takeoverAfter={} without progress",
                         name,
                         takeoverAfter);
