@@ -97,7 +97,14 @@ final class AdminQueries implements AutoCloseable {
             try {
                 ids.put(topic, topicId(topic, answer, start, limit));
             } catch (KafkaException e) {
-                LOG.warn("{}: could not describe the topic {}; trying again: {}", settings.name, topic, e.getMessage());
+                // During a stop, get() waits only briefly, and there may be no further attempt.
+                if (!stop.isRequested()) {
+                    LOG.warn(
+                            "{}: could not describe the topic {}; trying again: {}",
+                            settings.name,
+                            topic,
+                            e.getMessage());
+                }
             }
         });
         return ids;

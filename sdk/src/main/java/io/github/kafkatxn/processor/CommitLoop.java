@@ -17,6 +17,7 @@ import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.PartitionInfo;
@@ -46,6 +47,7 @@ final class CommitLoop {
     private final FailedOutputs failedOutputs;
     private final ProducerTimeouts timeouts;
     private volatile TransactionalProducer<byte[], byte[]> producer;
+    private final AtomicReference<@Nullable TransactionalProducer<?, ?>> lastClosed = new AtomicReference<>();
     private volatile boolean connecting;
     private final FencingCounter fencings;
     private int batchSize;
@@ -412,8 +414,11 @@ final class CommitLoop {
         return producer;
     }
 
-    /** Closes the producer, which ends a call that still waits. */
+    /** Closes the producer, which ends a call that still waits. Does nothing if another thread is closing it. */
     void close(Duration timeout) {
-        producer.close(timeout).error().ifPresent(error -> LOG.warn("{}: {}", lane, error.description()));
+        TransactionalProducer<byte[], byte[]> current = producer;
+        if (lastClosed.getAndSet(current) != current) {
+            current.close(timeout).error().ifPresent(error -> LOG.warn("{}: {}", lane, error.description()));
+        }
     }
 }
