@@ -108,7 +108,7 @@ final class ShareInput implements Input {
     private final Map<TransactionContents, Pending> inTransaction = new ConcurrentHashMap<>();
     private volatile TransactionalShareConsumer<byte[], byte[]> consumer;
 
-    /** The wait for the response to acknowledgements: true when it has ended, false if a stop must end it. */
+    /** Completes with true when the wait for acknowledgements ends, or with false when a stop must end it. */
     private volatile CompletableFuture<Boolean> acknowledgementWait = CompletableFuture.completedFuture(true);
 
     private volatile boolean closed;
@@ -698,7 +698,7 @@ final class ShareInput implements Input {
         return ErrorClassifier.classify(Operation.SEND_SHARE_ACKNOWLEDGEMENTS, cause, Condition.USABLE);
     }
 
-    /** A poll ends soon by itself. Ends a wait for acknowledgements after half of the remaining time. */
+    /** A poll ends soon by itself. Ends a wait for acknowledgements after half of the remaining shutdown timeout. */
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // The wakeup cannot fail.
     public void wakeup() {

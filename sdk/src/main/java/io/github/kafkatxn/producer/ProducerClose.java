@@ -31,7 +31,7 @@ final class ProducerClose {
         }
     }
 
-    /** The JVM may exit when a second close returns, for example in a shutdown hook. */
+    /** Waits for the first close, because the JVM may exit when the second one returns. */
     private static TxnResult<Duration> awaitFirstClose(ProducerCore<?, ?> core, Deadline deadline) {
         return result(
                 deadline,

@@ -170,7 +170,7 @@ final class ProducerCore<K, V> {
         notifyAll();
     }
 
-    /** {@return whether no other thread is closing the producer any more} Waits for that until the deadline. */
+    /** {@return whether the first close has ended, or runs on this thread} Waits for that until the deadline. */
     synchronized boolean awaitCloseEnd(Deadline deadline) {
         // The first close calls listeners, which may close the producer again.
         BooleanSupplier ended = () -> closingThread == null || closingThread == Thread.currentThread();

@@ -219,7 +219,7 @@ public final class TransactionPool<K, V> implements AutoCloseable {
      * Rejects new calls, waits for running calls, and closes the producers. Takes at most the
      * {@linkplain ProducerSettings#closeTimeout() close timeout}. Calls that still run after three quarters of that
      * time return soon; their results say whether the batch is committed. An interrupt does not end the wait; the
-     * interrupt flag is set again afterwards.
+     * interrupt flag is set again afterwards. If another thread is already closing the pool, waits for that thread.
      */
     @Override
     public void close() {

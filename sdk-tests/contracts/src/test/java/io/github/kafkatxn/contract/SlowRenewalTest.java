@@ -24,7 +24,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
 
-/** A broker responds late or with an error when a share processor renews a lock or acknowledges a record. */
+/** Renewals and acknowledgements of a share processor, with slow transforms and with slow or failing brokers. */
 @WithKafka
 class SlowRenewalTest {
     private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
