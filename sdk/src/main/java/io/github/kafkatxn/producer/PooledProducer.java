@@ -127,8 +127,10 @@ final class PooledProducer extends Thread {
 
     private void replaceProducer() {
         if (!queue.isStopped()) {
-            producer.close(CLOSE_AFTER_FAILURE);
+            // Replace it first. Otherwise a close of the pool would wait for this close, and could time out.
+            TransactionalProducer<byte[], byte[]> old = producer;
             producer = create();
+            old.close(CLOSE_AFTER_FAILURE);
         }
     }
 

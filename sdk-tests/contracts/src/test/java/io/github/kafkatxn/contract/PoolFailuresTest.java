@@ -23,10 +23,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -266,6 +268,58 @@ class PoolFailuresTest extends ProducerContract {
 
         assertThat(result).isInstanceOf(Committed.class);
         eventually("the end of both calls").until(() -> closing.stream().noneMatch(Thread::isAlive));
+    }
+
+    /** Blocks the close of a client until the test ends or the producer interrupts it. */
+    public static final class SlowClose implements ProducerInterceptor<byte[], byte[]> {
+        static final CountDownLatch CLOSING = new CountDownLatch(1);
+        static final CountDownLatch MAY_END = new CountDownLatch(1);
+
+        @Override
+        public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
+            return record;
+        }
+
+        @Override
+        public void configure(Map<String, ?> configs) {}
+
+        @Override
+        public void close() {
+            CLOSING.countDown();
+            try {
+                MAY_END.await();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    @Test
+    void closeDoesNotWarnAboutAProducerThatThePoolIsReplacing() throws InterruptedException {
+        String clientId = unique("client");
+        target.cluster()
+                .faults()
+                .on(ApiKey.INIT_PRODUCER_ID)
+                .clientId(clientId + "-0")
+                .once()
+                .answerWith(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+        var settings = settings()
+                .property("client.id", clientId)
+                .property("interceptor.classes", SlowClose.class.getName())
+                .closeTimeout(Duration.ofMillis(100));
+        try (CapturedLog log = new CapturedLog()) {
+            TransactionPool<String, String> pool = pool(settings, 1);
+            SlowClose.CLOSING.await();
+
+            pool.close();
+
+            eventually("the end of the threads that close the producers")
+                    .until(() -> Thread.getAllStackTraces().keySet().stream()
+                            .noneMatch(thread -> thread.getName().endsWith("| close")));
+            assertThat(log.lines("an earlier call of close")).isEmpty();
+        } finally {
+            SlowClose.MAY_END.countDown();
+        }
     }
 
     /** The broker appends the record after the close has begun. The pool then sends no commit. */
