@@ -108,7 +108,7 @@ final class ShareInput implements Input {
     private final Map<TransactionContents, Pending> inTransaction = new ConcurrentHashMap<>();
     private volatile TransactionalShareConsumer<byte[], byte[]> consumer;
 
-    /** Completes with true when the wait for acknowledgements ends, or with false when a stop must end it. */
+    /** Completes with true when {@code commitSync} ends, or with false when a stop must end that call. */
     private volatile CompletableFuture<Boolean> acknowledgementWait = CompletableFuture.completedFuture(true);
 
     private volatile boolean closed;
@@ -608,6 +608,9 @@ final class ShareInput implements Input {
 
     /** Takes the records back from a transaction that has ended, and releases those that match the predicate. */
     private void takeBack(TransactionContents batch, Predicate<BufferedRecord> released) throws InterruptedException {
+        if (!inTransaction.containsKey(batch) && batch.records.stream().noneMatch(released)) {
+            return;
+        }
         try {
             runOnLaneThread(() -> {
                 Pending pending = inTransaction.remove(batch);
@@ -698,7 +701,7 @@ final class ShareInput implements Input {
         return ErrorClassifier.classify(Operation.SEND_SHARE_ACKNOWLEDGEMENTS, cause, Condition.USABLE);
     }
 
-    /** A poll ends soon by itself. Ends a wait for acknowledgements after half of the remaining shutdown timeout. */
+    /** Ends the wait for the response to acknowledgements after half of the remaining shutdown timeout. */
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // The wakeup cannot fail.
     public void wakeup() {
