@@ -97,7 +97,7 @@ final class AdminQueries implements AutoCloseable {
             try {
                 ids.put(topic, topicId(topic, answer, start, limit));
             } catch (KafkaException e) {
-                // During a stop, get() waits only briefly, and there may be no further attempt.
+                // A stop can end the wait early, and there may be no further attempt.
                 if (!stop.isRequested()) {
                     LOG.warn(
                             "{}: could not describe the topic {}; trying again: {}",

@@ -414,7 +414,7 @@ final class CommitLoop {
         return producer;
     }
 
-    /** Closes the producer, which ends a call that still waits. Does nothing if another thread is closing it. */
+    /** Closes the producer, which ends a call that still waits. Only the first call for a producer has an effect. */
     void close(Duration timeout) {
         TransactionalProducer<byte[], byte[]> current = producer;
         if (lastClosed.getAndSet(current) != current) {

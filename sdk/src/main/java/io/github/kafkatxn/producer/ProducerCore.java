@@ -170,7 +170,7 @@ final class ProducerCore<K, V> {
         notifyAll();
     }
 
-    /** {@return whether the first close has ended, or runs on this thread} Waits for that until the deadline. */
+    /** Waits until no other thread is closing the producer. Returns false if the deadline passes first. */
     synchronized boolean awaitCloseEnd(Deadline deadline) {
         // The first close calls listeners, which may close the producer again.
         BooleanSupplier ended = () -> closingThread == null || closingThread == Thread.currentThread();

@@ -297,8 +297,8 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
      * <p>Another thread can still call {@link #recreate()} on a closed producer, and receives a working one. So stop
      * the threads that use this producer before you close it.
      *
-     * <p>If another thread is already closing the producer, this method waits for that thread until the timeout. It
-     * does not report a failure of the other call.
+     * <p>If another thread is already closing the producer, this method waits for that call, at most for the timeout.
+     * It does not report a failure of the other call.
      *
      * @param timeout how long this call may take, from 1 ms to 24 days
      * @return how long it took; a failure if it took longer than the timeout, for example because a callback blocks

@@ -22,7 +22,7 @@ class StopWithSlowBrokerTest {
     /** The number of earlier commits decides which producer of the lane waits. */
     @ParameterizedTest
     @CsvSource({"PRODUCE, 1", "END_TXN, 1", "END_TXN, 2"})
-    void theLogBlamesNeitherAdminRequestsNorASecondClose(ApiKey held, int earlierCommits, ReferenceCluster kafka) {
+    void noWarningAboutAdminRequestsOrASecondClose(ApiKey held, int earlierCommits, ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1");
         try (CapturedLog log = new CapturedLog()) {
             try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "stop")

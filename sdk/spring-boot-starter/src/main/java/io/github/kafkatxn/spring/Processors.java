@@ -136,7 +136,10 @@ public final class Processors implements SmartLifecycle {
         }
     }
 
-    /** Stops all processors at the same time, and waits at most for the longest {@code shutdown-timeout}. */
+    /**
+     * Stops all processors at the same time, and waits at most for the longest {@code shutdown-timeout}. If a
+     * {@linkplain ManagedProcessor#restart restart} is running, first waits for it.
+     */
     @Override
     public void stop() {
         stopAll().join();
