@@ -57,6 +57,7 @@ final class PooledProducer extends Thread {
     private final IntervalFunction backoff =
             IntervalFunction.ofExponentialRandomBackoff(20, 2, 0.2, LONGEST_PAUSE_MILLIS);
     private volatile TransactionalProducer<byte[], byte[]> producer;
+    private volatile boolean replacing;
     private int failures;
 
     /** How long the last committed transaction took. */
@@ -127,10 +128,10 @@ final class PooledProducer extends Thread {
 
     private void replaceProducer() {
         if (!queue.isStopped()) {
-            // Replace it first. Otherwise a close of the pool would wait for this close, and could time out.
-            TransactionalProducer<byte[], byte[]> old = producer;
+            replacing = true;
+            producer.close(CLOSE_AFTER_FAILURE);
             producer = create();
-            old.close(CLOSE_AFTER_FAILURE);
+            replacing = false;
         }
     }
 
@@ -162,8 +163,11 @@ final class PooledProducer extends Thread {
      * @param timeout how long this may take
      */
     void close(Duration timeout) {
+        // During replaceProducer(), this call only waits for that close. A timeout is then not worth a warning.
+        boolean onlyWaits = replacing;
         producer.close(timeout)
                 .error()
+                .filter(error -> !onlyWaits)
                 .ifPresent(error -> LOG.warn("{}: {}", settings.transactionalId(), error.description()));
     }
 

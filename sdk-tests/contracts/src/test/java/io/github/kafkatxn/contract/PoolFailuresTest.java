@@ -12,15 +12,20 @@ import io.github.kafkatxn.cluster.fault.FaultPlan;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.metrics.TransactionMetrics;
 import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionListener;
+import io.github.kafkatxn.producer.TransactionListener.Outcome;
 import io.github.kafkatxn.producer.TransactionPool;
+import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.BatchResult.Committed;
 import io.github.kafkatxn.result.BatchResult.InDoubt;
 import io.github.kafkatxn.result.BatchResult.NotCommitted;
+import io.github.kafkatxn.result.TxnError;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -320,6 +325,29 @@ class PoolFailuresTest extends ProducerContract {
         } finally {
             SlowClose.MAY_END.countDown();
         }
+    }
+
+    /** A missing partition makes the pool replace its producer. The close of the old one aborts the transaction. */
+    @Test
+    void closeWaitsForAProducerThatThePoolIsReplacing() {
+        String out = topic("out");
+        CompletableFuture<Outcome> end = new CompletableFuture<>();
+        var settings = settings().listener(new TransactionListener() {
+            @Override
+            public void onEnd(String id, Outcome outcome, TransactionStats stats, Optional<TxnError> error) {
+                end.complete(outcome);
+            }
+        });
+
+        try (TransactionPool<String, String> pool = pool(settings, 1)) {
+            BatchResult result = pool.run(LONG, batch -> {
+                batch.send(new ProducerRecord<>(out, 0, "k", "a"));
+                batch.send(new ProducerRecord<>(out, 77, "k", "b"));
+            });
+            assertThat(result).isInstanceOf(BatchResult.NotCommitted.class);
+        }
+
+        assertThat(end).isDone();
     }
 
     /** The broker appends the record after the close has begun. The pool then sends no commit. */
