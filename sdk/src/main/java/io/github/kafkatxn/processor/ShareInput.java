@@ -625,7 +625,7 @@ final class ShareInput implements Input {
             });
         } catch (ExecutionException e) {
             LOG.warn(
-                    "{}: could not release {} of its records. The group delivers them again at the latest when their locks expire. Reason: {}",
+                    "{}: could not release {} of its records. If they were not committed, the group delivers them again at the latest when their locks expire. Reason: {}",
                     lane,
                     batch.records.size(),
                     String.valueOf(e.getCause()));
@@ -658,15 +658,14 @@ final class ShareInput implements Input {
     private <T> T runOnLaneThread(Callable<T> request) throws InterruptedException, ExecutionException {
         FutureTask<T> task = new FutureTask<>(request);
         requests.add(task);
-        while (true) {
+        while (!(closed && task.cancel(false))) {
             try {
                 return task.get(SHORT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             } catch (java.util.concurrent.TimeoutException e) {
-                if (closed && task.cancel(false)) {
-                    throw new ExecutionException(new TimeoutException("the consumer is closed"));
-                }
+                // The lane may have closed the consumer without running the request.
             }
         }
+        throw new ExecutionException(new TimeoutException("the consumer is closed"));
     }
 
     private void pollFailed(KafkaException e) throws InterruptedException {
@@ -701,7 +700,7 @@ final class ShareInput implements Input {
         return ErrorClassifier.classify(Operation.SEND_SHARE_ACKNOWLEDGEMENTS, cause, Condition.USABLE);
     }
 
-    /** Ends the wait for the response to acknowledgements after half of the remaining shutdown timeout. */
+    /** Ends a call of {@code commitSync} after half of the remaining shutdown timeout. */
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // The wakeup cannot fail.
     public void wakeup() {
