@@ -137,8 +137,8 @@ public final class Processors implements SmartLifecycle {
     }
 
     /**
-     * Stops all processors at the same time, and waits at most for the longest {@code shutdown-timeout}. If a
-     * {@linkplain ManagedProcessor#restart restart} is running, first waits for it.
+     * Stops all processors at the same time, and waits at most for the longest {@code shutdown-timeout}. If a processor
+     * is restarting, its stop begins after the restart, so this call can take longer.
      */
     @Override
     public void stop() {
