@@ -7,6 +7,7 @@ import io.github.resilience4j.retry.Retry;
 import io.github.resilience4j.retry.RetryConfig;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RetriableException;
@@ -74,7 +75,8 @@ final class ClientCalls implements AutoCloseable {
         return rememberingInterrupt(() -> {
             while (true) {
                 try {
-                    return retry.executeSupplier(() -> attempt(operation, call));
+                    AtomicInteger attempts = new AtomicInteger();
+                    return retry.executeSupplier(() -> attempt(operation, call, attempts.incrementAndGet()));
                 } catch (CancellationException e) {
                     // The wait between two attempts was interrupted; the deadline still holds.
                     interrupted = true;
@@ -112,9 +114,11 @@ final class ClientCalls implements AutoCloseable {
         }
     }
 
-    private Attempt attempt(Operation operation, Runnable call) {
+    private Attempt attempt(Operation operation, Runnable call, int number) {
         RuntimeException failure = guarded(operation, call);
-        boolean again = failure instanceof RetriableException && !deadline.hasPassed();
+        boolean again = failure instanceof RetriableException
+                && !deadline.hasPassed()
+                && number < retry.getRetryConfig().getMaxAttempts();
         last = new Attempt(failure, again);
         if (failure != null && again) {
             listeners.retry(operation, failure);

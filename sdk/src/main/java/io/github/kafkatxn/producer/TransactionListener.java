@@ -102,7 +102,7 @@ public interface TransactionListener {
     default void onShareAcknowledgements(String transactionalId, int records) {}
 
     /**
-     * A call or one of its requests has failed and will be repeated.
+     * A call or one of its requests has failed. The producer repeats it, unless the call ends during the wait.
      *
      * @param transactionalId the producer's id
      * @param operation the call

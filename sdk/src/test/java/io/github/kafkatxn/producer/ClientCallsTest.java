@@ -67,6 +67,7 @@ class ClientCallsTest {
                 .isInstanceOf(TimeoutException.class);
 
         assertThat(attempts).hasValue(3);
+        assertThat(retries).containsExactly(Operation.ABORT, Operation.ABORT);
     }
 
     @Test
