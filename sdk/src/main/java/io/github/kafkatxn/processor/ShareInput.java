@@ -615,7 +615,7 @@ final class ShareInput implements Input {
             runOnLaneThread(() -> {
                 Pending pending = inTransaction.remove(batch);
                 if (pending != null) {
-                    consumer.takeBack(pending.acknowledgements());
+                    returnToConsumer(pending.acknowledgements());
                     // Polls and renewals during the transaction have not renewed these locks.
                     lockedSince = pending.lockedSince() - lockedSince < 0 ? pending.lockedSince() : lockedSince;
                     batch.records.forEach(record -> acquired.put(RecordId.of(record.input), record));
@@ -631,6 +631,15 @@ final class ShareInput implements Input {
                     String.valueOf(e.getCause()));
             reportLastDeliveries(batch.records);
             commits.remove(batch.last.keySet());
+        }
+    }
+
+    private void returnToConsumer(ShareAcknowledgements acknowledgements) {
+        try {
+            consumer.takeBack(acknowledgements);
+        } catch (IllegalArgumentException | IllegalStateException e) {
+            throw new KafkaException(
+                    "the lane has replaced its consumer, or has received some of the records again", e);
         }
     }
 
@@ -662,7 +671,7 @@ final class ShareInput implements Input {
             try {
                 return task.get(SHORT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             } catch (java.util.concurrent.TimeoutException e) {
-                // The lane may have closed the consumer without running the request.
+                // Check again whether the lane has closed the consumer.
             }
         }
         throw new ExecutionException(new TimeoutException("the consumer is closed"));
