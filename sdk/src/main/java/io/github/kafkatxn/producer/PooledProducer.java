@@ -163,7 +163,7 @@ final class PooledProducer extends Thread {
      * @param timeout how long this may take
      */
     void close(Duration timeout) {
-        // During replaceProducer(), this call only waits for that close. A timeout is then not worth a warning.
+        // If replaceProducer() is already closing the producer, this call only waits for it, and logs no timeout.
         boolean onlyWaits = replacing;
         producer.close(timeout)
                 .error()

@@ -327,7 +327,7 @@ class PoolFailuresTest extends ProducerContract {
         }
     }
 
-    /** A missing partition makes the pool replace its producer. The close of the old one aborts the transaction. */
+    /** A missing partition makes the pool replace its producer. Closing the old producer aborts the transaction. */
     @Test
     void closeWaitsForAProducerThatThePoolIsReplacing() {
         String out = topic("out");
