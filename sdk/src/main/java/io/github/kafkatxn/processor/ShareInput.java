@@ -637,9 +637,10 @@ final class ShareInput implements Input {
     private void returnToConsumer(ShareAcknowledgements acknowledgements) {
         try {
             consumer.takeBack(acknowledgements);
-        } catch (IllegalArgumentException | IllegalStateException e) {
-            throw new KafkaException(
-                    "the lane has replaced its consumer, or has received some of the records again", e);
+        } catch (IllegalArgumentException e) {
+            throw new KafkaException("the lane has replaced its consumer meanwhile", e);
+        } catch (IllegalStateException e) {
+            throw new KafkaException("the lane has received some of the records again meanwhile", e);
         }
     }
 
@@ -687,6 +688,10 @@ final class ShareInput implements Input {
         lane.backoff.waitBeforeNewClient(error);
         if (!(e instanceof RetriableException) && !lane.isStopping()) {
             drop(List.copyOf(acquired.values()));
+            LOG.warn(
+                    "{}: replacing the consumer. If the old consumer cannot leave the group, the records of its partitions can"
+                            + " wait until its session ends (45 s by default)",
+                    lane);
             replaceConsumer();
         }
     }

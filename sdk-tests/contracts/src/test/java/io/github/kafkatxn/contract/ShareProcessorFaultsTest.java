@@ -270,6 +270,25 @@ class ShareProcessorFaultsTest extends ShareFaults {
         assertAllDone(topics);
     }
 
+    /** After this error, Kafka's consumer does not leave the group when it closes. */
+    @Test
+    void theLogExplainsTheWaitAfterAFatalHeartbeatError() {
+        Topics topics = shareTopicsWithShortLocks();
+        cluster()
+                .faults()
+                .on(ApiKey.SHARE_GROUP_HEARTBEAT)
+                .clientId(topics.group() + "/w/0")
+                .once()
+                .answerWith(Errors.UNKNOWN_SERVER_ERROR);
+
+        try (CapturedLog log = new CapturedLog()) {
+            startShare(topics, settings(topics).instance("w"), topics.copy());
+
+            eventually("the warning")
+                    .until(() -> !log.lines("can wait until its session ends").isEmpty());
+        }
+    }
+
     /**
      * The broker rejects the acknowledgements of a transaction. The processor sends the outputs again in a new
      * transaction. After CONCURRENT_TRANSACTIONS it only repeats the request.
