@@ -163,7 +163,7 @@ final class PooledProducer extends Thread {
      * @param timeout how long this may take
      */
     void close(Duration timeout) {
-        // If replaceProducer() is already closing the producer, this call only waits for it, and logs no timeout.
+        // If replaceProducer() is already closing the producer, this call only waits for it, and logs no error.
         boolean onlyWaits = replacing;
         producer.close(timeout)
                 .error()

@@ -102,7 +102,7 @@ public interface TransactionListener {
     default void onShareAcknowledgements(String transactionalId, int records) {}
 
     /**
-     * A call or one of its requests has failed. The producer repeats it, unless the call ends during the wait.
+     * A call or one of its requests has failed. The producer waits and tries again, unless the call ends first.
      *
      * @param transactionalId the producer's id
      * @param operation the call
