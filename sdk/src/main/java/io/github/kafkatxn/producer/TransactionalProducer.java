@@ -126,7 +126,8 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
         Deadline deadline = Deadline.in(settings.callTimeout());
         while (true) {
             try {
-                return initialise(existing == null ? connect() : existing, deadline);
+                ProducerCore<K, V> current = core;
+                return initialise(current == null ? connect() : current, deadline);
             } catch (RuntimeException e) {
                 if (e instanceof TimeoutException && pauseAfterUnknownHost(deadline)) {
                     continue;
@@ -349,15 +350,23 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
         RuntimeException failure =
                 current.calls.untilAnswered(Operation.INIT, answer, current.client::initTransactions);
         IntervalFunction backoff = IntervalFunction.ofExponentialRandomBackoff(100, 2, 0.2, 2_000);
-        for (int attempt = 1; failure != null && isServerError(failure) && !answer.hasPassed() && !closed; attempt++) {
+        for (int attempt = 1; failure != null && isServerError(failure) && !closed; attempt++) {
+            Duration pause = Duration.ofMillis(backoff.apply(attempt));
+            // An attempt without enough time would fail with a timeout, which would hide this error.
+            if (attempt >= settings.retry().getMaxAttempts()
+                    || answer.remaining().compareTo(pause.multipliedBy(2)) < 0) {
+                break;
+            }
             // The client cannot be used after UNKNOWN_SERVER_ERROR. On the broker that error is often temporary.
             LOG.warn(
                     "{}: init failed, trying again with a new client: {}",
                     settings.transactionalId(),
                     failure.getMessage());
             listeners.retry(Operation.INIT, failure);
-            current.pause(answer.within(Duration.ofMillis(backoff.apply(attempt))));
+            current.pause(Deadline.in(pause));
             ProducerClose.close(current, Duration.ofSeconds(1));
+            // If connect() fails, the next attempt must not find the closed client.
+            core = null;
             current = connect();
             failure = current.calls.untilAnswered(Operation.INIT, answer, current.client::initTransactions);
         }
