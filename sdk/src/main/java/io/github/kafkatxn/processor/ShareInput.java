@@ -181,7 +181,7 @@ final class ShareInput implements Input {
             long start = System.nanoTime();
             boolean idle = commits.size() == 0;
             ConsumerRecords<byte[], byte[]> polled = consumer.poll(POLL);
-            if (failing && idle) {
+            if (failing && idle && hasJoined()) {
                 failing = false;
                 lane.backoff.succeeded();
             }
@@ -206,6 +206,11 @@ final class ShareInput implements Input {
         } catch (KafkaException e) {
             pollFailed(e);
         }
+    }
+
+    /** A poll of a new consumer can end without an error before the group has answered. */
+    private boolean hasJoined() {
+        return consumer.shareGroupMetadata().fold(member -> member.memberEpoch() > 0, unknown -> true);
     }
 
     /** The group would keep partitions for a member that does not poll. */
@@ -688,10 +693,12 @@ final class ShareInput implements Input {
         lane.backoff.waitBeforeNewClient(error);
         if (!(e instanceof RetriableException) && !lane.isStopping()) {
             drop(List.copyOf(acquired.values()));
-            LOG.warn(
-                    "{}: replacing the consumer. If the old consumer cannot leave the group, the records of its partitions can"
-                            + " wait until its session ends (45 s by default)",
-                    lane);
+            if (warnings.allows("replacing the consumer")) {
+                LOG.warn(
+                        "{}: replacing the consumer after a failed poll. If the old consumer cannot leave the group, some"
+                                + " records may not be delivered until its session ends (45 s by default)",
+                        lane);
+            }
             replaceConsumer();
         }
     }

@@ -270,22 +270,25 @@ class ShareProcessorFaultsTest extends ShareFaults {
         assertAllDone(topics);
     }
 
-    /** After this error, Kafka's consumer does not leave the group when it closes. */
+    /** Each fatal error of a heartbeat needs a new consumer, whose first polls end before it has joined. */
     @Test
-    void theLogExplainsTheWaitAfterAFatalHeartbeatError() {
+    void repeatedHeartbeatErrorsCauseOnlyOneWarningOfEachKind() {
         Topics topics = shareTopicsWithShortLocks();
-        cluster()
-                .faults()
-                .on(ApiKey.SHARE_GROUP_HEARTBEAT)
-                .clientId(topics.group() + "/w/0")
-                .once()
+        String clientId = topics.group() + "/w/0";
+        var faults = cluster().faults();
+        faults.on(ApiKey.FIND_COORDINATOR).clientId(clientId).everyTime().delay(Duration.ofMillis(300));
+        FaultRule heartbeats = faults.on(ApiKey.SHARE_GROUP_HEARTBEAT)
+                .clientId(clientId)
+                .everyTime()
                 .answerWith(Errors.UNKNOWN_SERVER_ERROR);
 
         try (CapturedLog log = new CapturedLog()) {
             startShare(topics, settings(topics).instance("w"), topics.copy());
+            eventually("four consumers").until(() -> heartbeats.hits() >= 4);
 
-            eventually("the warning")
-                    .until(() -> !log.lines("can wait until its session ends").isEmpty());
+            assertThat(log.lines(clientId + ": replacing the consumer")).hasSize(1);
+            assertThat(log.lines(clientId + ": trying again. Reason: poll failed"))
+                    .hasSize(1);
         }
     }
 
