@@ -696,7 +696,7 @@ final class ShareInput implements Input {
             if (warnings.allows("replacing the consumer")) {
                 LOG.warn(
                         "{}: replacing the consumer after a failed poll. If the old consumer cannot leave the group, some"
-                                + " records may not be delivered until its session ends (45 s by default)",
+                                + " records may not be delivered until the session of that consumer ends (45 s by default)",
                         lane);
             }
             replaceConsumer();

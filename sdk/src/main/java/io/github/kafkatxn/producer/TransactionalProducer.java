@@ -103,7 +103,7 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
      * after {@code RETRY_CALL}.
      *
      * <p>If a broker answers with {@code UNKNOWN_SERVER_ERROR}, this call tries again with a new client, since that
-     * error is often temporary.
+     * error is often temporary. The call timeout and the attempts of {@link ProducerSettings#retry()} limit this.
      *
      * @return this producer, ready for {@link #beginTransaction()}. {@code RETRY_CALL} if no answer came in time, or
      *     after a retriable exception. {@code RECREATE} if another producer with the same transactional id has fenced
@@ -350,9 +350,11 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
         RuntimeException failure =
                 current.calls.untilAnswered(Operation.INIT, answer, current.client::initTransactions);
         IntervalFunction backoff = IntervalFunction.ofExponentialRandomBackoff(100, 2, 0.2, 2_000);
-        for (int attempt = 1; failure != null && isServerError(failure) && !closed; attempt++) {
+        Throwable lastServerError = null;
+        for (int attempt = 1; failure != null && serverError(failure) != null && !closed; attempt++) {
+            lastServerError = serverError(failure);
             Duration pause = Duration.ofMillis(backoff.apply(attempt));
-            // An attempt without enough time would fail with a timeout, which would hide this error.
+            // The next attempt needs some time after the pause.
             if (attempt >= settings.retry().getMaxAttempts()
                     || answer.remaining().compareTo(pause.multipliedBy(2)) < 0) {
                 break;
@@ -361,7 +363,7 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
             LOG.warn(
                     "{}: init failed, trying again with a new client: {}",
                     settings.transactionalId(),
-                    failure.getMessage());
+                    String.valueOf(lastServerError));
             listeners.retry(Operation.INIT, failure);
             current.pause(Deadline.in(pause));
             ProducerClose.close(current, Duration.ofSeconds(1));
@@ -380,7 +382,12 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
             current.moveTo(ProducerState.DEAD);
         }
         boolean unclear = failure instanceof TimeoutException || ProducerCore.isPlainKafkaException(failure);
-        if (unclear && current.state() != ProducerState.CLOSED) {
+        if (failure instanceof TimeoutException && lastServerError != null) {
+            error = ErrorBuilder.withDetail(
+                    error,
+                    "Check the logs of the brokers, because an earlier attempt of this call failed with "
+                            + lastServerError);
+        } else if (unclear && current.state() != ProducerState.CLOSED) {
             InitDiagnosis diagnosis = InitDiagnosis.of(settings, deadline, failure instanceof TimeoutException);
             waitsForMarkers = diagnosis.waitsForMarkers;
             error = ErrorBuilder.withDetail(error, diagnosis.text);
@@ -388,9 +395,12 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
         return TxnResult.failure(error);
     }
 
-    private static boolean isServerError(RuntimeException failure) {
+    private static @Nullable Throwable serverError(RuntimeException failure) {
         Throwable typed = SpecificExceptions.typed(failure);
-        return typed instanceof UnknownServerException || typed.getCause() instanceof UnknownServerException;
+        if (typed instanceof UnknownServerException) {
+            return typed;
+        }
+        return typed.getCause() instanceof UnknownServerException cause ? cause : null;
     }
 
     private Producer<K, V> newClient(RetryClock clock) {

@@ -8,11 +8,17 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnResult;
+import io.github.resilience4j.retry.RetryConfig;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -67,6 +73,61 @@ class ServerErrorDuringInitTest {
             try (TransactionalProducer<String, String> next = result.orElseThrow()) {
                 assertThat(next.beginTransaction().isSuccess()).isTrue();
             }
+        }
+    }
+
+    @Test
+    void theResultNamesTheErrorOfTheBroker(ReferenceCluster cluster) {
+        cluster.faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().answerWith(Errors.UNKNOWN_SERVER_ERROR);
+        cluster.faults().on(ApiKey.FIND_COORDINATOR).everyTime().delay(Duration.ofMillis(50));
+        try (var producer = createProducer(cluster, settings -> settings.callTimeout(Duration.ofSeconds(15)))) {
+            TxnError error = producer.init().error().orElseThrow();
+
+            assertThat(error.message()).contains("unexpected error when processing the request");
+            assertThat(error.action()).isEqualTo(Action.RECREATE);
+        }
+    }
+
+    @Test
+    void maxAttemptsLimitsTheNumberOfClients(ReferenceCluster cluster) {
+        FaultRule errors =
+                cluster.faults().on(ApiKey.INIT_PRODUCER_ID).times(3).answerWith(Errors.UNKNOWN_SERVER_ERROR);
+        RetryConfig twice = RetryConfig.custom().maxAttempts(2).build();
+        try (var producer = createProducer(cluster, settings -> settings.retry(twice))) {
+            assertThat(producer.init().isSuccess()).isFalse();
+
+            assertThat(errors.hits()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void initCanBeRepeatedIfTheNewClientCouldNotBeCreated(ReferenceCluster cluster) {
+        cluster.faults().on(ApiKey.INIT_PRODUCER_ID).once().answerWith(Errors.UNKNOWN_SERVER_ERROR);
+        AtomicInteger clients = new AtomicInteger();
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers(cluster.bootstrapServers())
+                .transactionalId("repeated")
+                .build();
+        try (var producer = TransactionalProducer.<String, String>create(settings, StringSerializer::new, () -> {
+            if (clients.incrementAndGet() == 2) {
+                throw new NetworkException("the second client cannot be created");
+            }
+            return new StringSerializer();
+        })) {
+            assertThat(producer.init().isSuccess()).isFalse();
+
+            assertThat(producer.init().isSuccess()).isTrue();
+        }
+    }
+
+    @Test
+    void aTimeoutNamesTheErrorOfAnEarlierAttempt(ReferenceCluster cluster) {
+        cluster.faults().on(ApiKey.INIT_PRODUCER_ID).once().answerWith(Errors.UNKNOWN_SERVER_ERROR);
+        cluster.faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().hold();
+        try (var producer = createProducer(cluster, settings -> settings.callTimeout(Duration.ofSeconds(10)))) {
+            assertThat(producer.init().error().orElseThrow().message())
+                    .contains("was not answered", "unexpected error when processing the request")
+                    .doesNotContain("advertised.listeners");
         }
     }
 
