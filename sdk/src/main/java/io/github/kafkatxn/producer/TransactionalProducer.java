@@ -103,7 +103,8 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
      * after {@code RETRY_CALL}.
      *
      * <p>If a broker answers with {@code UNKNOWN_SERVER_ERROR}, this call tries again with a new client, since that
-     * error is often temporary. The call timeout and the attempts of {@link ProducerSettings#retry()} limit this.
+     * error is often temporary. It stops at the call timeout, or after the maximum number of attempts of
+     * {@link ProducerSettings.Builder#retry}.
      *
      * @return this producer, ready for {@link #beginTransaction()}. {@code RETRY_CALL} if no answer came in time, or
      *     after a retriable exception. {@code RECREATE} if another producer with the same transactional id has fenced
@@ -354,7 +355,7 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
         for (int attempt = 1; failure != null && serverError(failure) != null && !closed; attempt++) {
             lastServerError = serverError(failure);
             Duration pause = Duration.ofMillis(backoff.apply(attempt));
-            // The next attempt needs some time after the pause.
+            // Stop after the last attempt, or if the pause would leave too little time for the next one.
             if (attempt >= settings.retry().getMaxAttempts()
                     || answer.remaining().compareTo(pause.multipliedBy(2)) < 0) {
                 break;
@@ -382,15 +383,18 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
             current.moveTo(ProducerState.DEAD);
         }
         boolean unclear = failure instanceof TimeoutException || ProducerCore.isPlainKafkaException(failure);
-        if (failure instanceof TimeoutException && lastServerError != null) {
-            error = ErrorBuilder.withDetail(
-                    error,
-                    "Check the logs of the brokers, because an earlier attempt of this call failed with "
-                            + lastServerError);
-        } else if (unclear && current.state() != ProducerState.CLOSED) {
+        if (unclear && current.state() != ProducerState.CLOSED) {
             InitDiagnosis diagnosis = InitDiagnosis.of(settings, deadline, failure instanceof TimeoutException);
             waitsForMarkers = diagnosis.waitsForMarkers;
-            error = ErrorBuilder.withDetail(error, diagnosis.text);
+            // After a server error, the address of the coordinator is not the likely cause of a timeout.
+            boolean afterServerError =
+                    failure instanceof TimeoutException && lastServerError != null && !waitsForMarkers;
+            error = ErrorBuilder.withDetail(
+                    error,
+                    afterServerError
+                            ? "Check the logs of the brokers, because an earlier attempt of this call failed with "
+                                    + lastServerError
+                            : diagnosis.text);
         }
         return TxnResult.failure(error);
     }
