@@ -1,0 +1,170 @@
+package io.github.kafkatxn.processor;
+
+import static io.github.kafkatxn.contract.ClusterProbe.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.MAP;
+
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.CapturedLog;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A transaction of a share group ends while the thread of the lane is delayed, or after that thread has closed the
+ * consumer. The tests delay the thread by holding the monitor of the {@link CommitQueue}.
+ */
+class ShareInputTest {
+    private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
+    private static final Topic<String, String> OUT = Topic.of("out", Serdes::String, Serdes::String);
+
+    private final CompletableFuture<Thread> laneThread = new CompletableFuture<>();
+
+    @AutoClose
+    private final CapturedLog log = new CapturedLog();
+
+    /** Otherwise a stopping lane could close its consumer without the acknowledgement, and duplicate the output. */
+    @Test
+    @WithKafka
+    void theLaneCanAcknowledgeARecordBeforeItLeavesTheCommitQueue(ReferenceCluster kafka) {
+        FaultRule commit = kafka.faults().on(ApiKey.END_TXN).hold();
+        FaultRule acknowledgement = kafka.faults().on(ApiKey.SHARE_ACKNOWLEDGE).observe();
+        try (Processor processor = startWithOneRecord(kafka)) {
+            Lane lane = processor.lanes.get(0);
+            commit.awaitHit();
+
+            synchronized (lane.commits) {
+                awaitBlockedLaneThread();
+                commit.release();
+
+                eventually("the acknowledgement").atMost(Duration.ofSeconds(8)).until(() -> {
+                    lane.input().serve(Duration.ofMillis(10));
+                    return acknowledgement.hits() > 0;
+                });
+            }
+        }
+    }
+
+    /** Otherwise the lane could start a second record that it must process alone because of its delivery count. */
+    @Test
+    @WithKafka(shareVersion = 3)
+    void anAbortedTransactionKeepsItsRecordsUntilTheLaneTakesThemBack(ReferenceCluster kafka) {
+        FaultRule acknowledgement = holdATransactionThatWillAbort(kafka);
+        try (Processor processor = startWithOneRecord(kafka)) {
+            Lane lane = processor.lanes.get(0);
+            acknowledgement.awaitHit();
+
+            synchronized (lane.commits) {
+                awaitBlockedLaneThread();
+                acknowledgement.release();
+                eventually("the request to take the record back")
+                        .untilAsserted(() -> assertThat(lane.input())
+                                .extracting("requests.empty")
+                                .isEqualTo(false));
+
+                assertThat(lane.input()).extracting("inTransaction", MAP).hasSize(1);
+            }
+            kafka.awaitLagZero("workers");
+        }
+    }
+
+    @Test
+    @WithKafka(shareVersion = 3)
+    void theWarningAboutAFailedReleaseNamesAReplacedConsumer(ReferenceCluster kafka) {
+        FaultRule acknowledgement = holdATransactionThatWillAbort(kafka);
+        try (Processor processor = startWithOneRecord(kafka)) {
+            acknowledgement.awaitHit();
+            kafka.faults().on(ApiKey.SHARE_GROUP_HEARTBEAT).answerWith(Errors.UNKNOWN_SERVER_ERROR);
+            eventually("a new consumer").until(() -> !log.lines("replacing the consumer").isEmpty());
+
+            acknowledgement.release();
+
+            eventually("the warning").until(() -> !log.lines("could not release").isEmpty());
+            assertThat(log.lines("could not release").get(0)).contains("the lane has replaced its consumer");
+            assertThat(processor.stopReason()).isEmpty();
+        }
+    }
+
+    /** With at-least-once, closing the consumer has already released the records. */
+    @Test
+    @WithKafka
+    void aCommitThatFailsDuringTheStopCausesNoWarningAboutARelease(ReferenceCluster kafka) throws Exception {
+        FaultRule commit = kafka.faults().on(ApiKey.END_TXN).everyTime().hold();
+        Lane lane;
+        try (Processor processor = startWithOneRecord(kafka)) {
+            lane = processor.lanes.get(0);
+            commit.awaitHit();
+        }
+
+        assertThat(lane.awaitEnd(Duration.ofMinutes(1))).isTrue();
+        assertThat(log.lines("may exist twice")).hasSize(1);
+        assertThat(log.lines("could not release")).isEmpty();
+    }
+
+    @Test
+    @WithKafka(shareVersion = 3)
+    void aCommitThreadDoesNotWaitForAClosedConsumer(ReferenceCluster kafka) throws Exception {
+        Lane lane;
+        try (Processor processor = startWithOneRecord(kafka)) {
+            lane = processor.lanes.get(0);
+            kafka.awaitLagZero("workers");
+        }
+        assertThat(lane.awaitEnd(Duration.ofMinutes(1))).isTrue();
+        TransactionContents inDoubt = new TransactionContents();
+        inDoubt.records.add(new BufferedRecord(
+                new PartitionQueue(new TopicPartition("in", 0), lane.settings.route("in")),
+                new ConsumerRecord<>("in", 0, 1, new byte[0], new byte[0])));
+
+        // With this flag, each wait would throw an InterruptedException.
+        Thread.currentThread().interrupt();
+        try {
+            lane.input().wasCommitted(inDoubt);
+        } finally {
+            Thread.interrupted();
+        }
+
+        assertThat(log.lines("could not release")).singleElement().asString().contains("the consumer is closed");
+    }
+
+    private Processor startWithOneRecord(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1", "dead:1");
+        kafka.configureShareGroup("workers");
+        kafka.produce("in", null, "job");
+        Processor processor = ShareProcessor.builder(kafka.bootstrapServers(), "workers")
+                .on(IN, (record, outputs) -> outputs.send(OUT, null, record.value()))
+                .deadLetterTopic("dead")
+                .atLeastOnce()
+                .shutdownTimeout(Duration.ofSeconds(4))
+                .producerProperty("transaction.timeout.ms", 120_000)
+                .listener(new ProcessorListener() {
+                    @Override
+                    public void onStarted(int lane, Guarantee guarantee) {
+                        laneThread.complete(Thread.currentThread());
+                    }
+                })
+                .build();
+        processor.start();
+        return processor;
+    }
+
+    private static FaultRule holdATransactionThatWillAbort(ReferenceCluster kafka) {
+        kafka.faults().on(ApiKey.END_TXN).answerWith(Errors.TRANSACTION_ABORTABLE);
+        return kafka.faults().on(ApiKey.TXN_SHARE_ACKNOWLEDGE).holdAnswer();
+    }
+
+    private void awaitBlockedLaneThread() {
+        Thread thread = laneThread.join();
+        eventually("the lane waits for the monitor").until(() -> {
+            StackTraceElement[] stack = thread.getStackTrace();
+            return stack[0].getClassName().equals(CommitQueue.class.getName());
+        });
+    }
+}
