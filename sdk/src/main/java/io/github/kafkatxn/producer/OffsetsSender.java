@@ -98,11 +98,7 @@ final class OffsetsSender {
         if (internals.isPresent()) {
             ProducerInternals known = internals.get();
             if (!known.isTransactionVersion2()) {
-                if (offsets.values().stream()
-                        .anyMatch(offset -> !offset.metadata().isEmpty())) {
-                    // After OFFSET_METADATA_TOO_LARGE, KafkaProducer cannot even abort.
-                    wire.get(deadline).checkMetadata(offsets, group.groupId(), deadline.within(settings.maxBlock()));
-                }
+
                 sendByClient(offsets, group, deadline);
                 return OffsetsPath.TRANSACTION_VERSION_1;
             }

@@ -5,6 +5,7 @@ import static io.github.kafkatxn.contract.Calls.groupMetadata;
 import static io.github.kafkatxn.contract.Calls.retry;
 import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
@@ -105,6 +106,18 @@ abstract class OffsetsContract extends ProducerContract {
         probe().awaitCommittedOffset(s.groupId, s.in, 5);
     }
 
+    @Test
+    void metadataThatExceedsTheLimitOfTheProtocolIsRejected() {
+        assumeTrue(target().transactionVersion() >= 2, "with transaction version 1, KafkaProducer sends the offsets");
+        Setup s = new Setup();
+
+        TxnError error = error(s.transaction.sendOffsetsToTransaction(
+                Map.of(s.in, new OffsetAndMetadata(5, "m".repeat(40_000))), s.group()));
+
+        assertThat(error.action()).isEqualTo(Action.STOP);
+        assertThat(error.message()).contains(s.in.toString(), "at most 32767");
+    }
+
     /** The metadata of one offset is longer than {@code offset.metadata.max.bytes}. */
     @Test
     void tooLongMetadataIsRejectedForItsPartition() {
@@ -118,8 +131,13 @@ abstract class OffsetsContract extends ProducerContract {
         assertThat(error.action()).isEqualTo(Action.STOP);
         assertThat(error.message()).contains(s.in.toString(), "offset.metadata.max.bytes");
         assertThat(error.partitions()).containsOnlyKeys(s.in);
-        assertThat(s.transaction.abort().isSuccess()).as("abort").isTrue();
-        assertCanCommit(s.producer);
+        if (target().transactionVersion() < 2) {
+            // KafkaProducer has sent the offsets, and cannot be used after this error.
+            assertThat(s.transaction.abort().action()).contains(Action.RECREATE);
+        } else {
+            assertThat(s.transaction.abort().isSuccess()).as("abort").isTrue();
+            assertCanCommit(s.producer);
+        }
     }
 
     /**
