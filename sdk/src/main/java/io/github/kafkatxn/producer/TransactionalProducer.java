@@ -384,17 +384,16 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
         }
         boolean unclear = failure instanceof TimeoutException || ProducerCore.isPlainKafkaException(failure);
         if (unclear && current.state() != ProducerState.CLOSED) {
-            InitDiagnosis diagnosis = InitDiagnosis.of(settings, deadline, failure instanceof TimeoutException);
-            waitsForMarkers = diagnosis.waitsForMarkers;
             // After a server error, the address of the coordinator is not the likely cause of a timeout.
-            boolean afterServerError =
-                    failure instanceof TimeoutException && lastServerError != null && !waitsForMarkers;
-            error = ErrorBuilder.withDetail(
-                    error,
-                    afterServerError
-                            ? "Check the logs of the brokers, because an earlier attempt of this call failed with "
-                                    + lastServerError
-                            : diagnosis.text);
+            boolean afterServerError = failure instanceof TimeoutException && lastServerError != null;
+            InitDiagnosis diagnosis =
+                    InitDiagnosis.of(settings, deadline, failure instanceof TimeoutException && !afterServerError);
+            waitsForMarkers = diagnosis.waitsForMarkers;
+            String earlier = afterServerError
+                    ? " Check the logs of the brokers, because an earlier attempt of this call failed with "
+                            + lastServerError
+                    : "";
+            error = ErrorBuilder.withDetail(error, diagnosis.text + earlier);
         }
         return TxnResult.failure(error);
     }

@@ -16,6 +16,7 @@ import io.github.kafkatxn.result.TxnResult;
 import io.github.resilience4j.retry.RetryConfig;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -126,8 +127,41 @@ class ServerErrorDuringInitTest {
         cluster.faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().hold();
         try (var producer = createProducer(cluster, settings -> settings.callTimeout(Duration.ofSeconds(10)))) {
             assertThat(producer.init().error().orElseThrow().message())
-                    .contains("was not answered", "unexpected error when processing the request")
+                    .contains("was not answered", "unexpected error when processing the request", "coordinator of")
                     .doesNotContain("advertised.listeners");
+        }
+    }
+
+    @Test
+    @SuppressWarnings("FutureReturnValueIgnored") // The commit fails if the record is not sent.
+    void aTimeoutAfterAServerErrorNamesATransactionThatWaitsForItsMarkers(ReferenceCluster cluster) {
+        cluster.createTopics("out:1");
+        FaultRule markers =
+                cluster.faults().on(ApiKey.WRITE_TXN_MARKERS).everyTime().answerWith(Errors.NOT_ENOUGH_REPLICAS);
+        try (var previous = createProducer(cluster, settings -> settings.transactionalId("same"));
+                var producer = createProducer(
+                        cluster, settings -> settings.transactionalId("same").callTimeout(Duration.ofSeconds(12)))) {
+            var transaction = previous.init().orElseThrow().beginTransaction().orElseThrow();
+            transaction.send(new ProducerRecord<>("out", "a"));
+            transaction.commit().orElseThrow();
+            markers.awaitHit();
+            cluster.faults().on(ApiKey.INIT_PRODUCER_ID).once().answerWith(Errors.UNKNOWN_SERVER_ERROR);
+
+            assertThat(error(producer.init()).message()).contains("PrepareCommit", "out-0");
+        }
+    }
+
+    @Test
+    void theWarningAboutANewClientNamesTheErrorOfTheBroker(ReferenceCluster cluster) {
+        cluster.faults().on(ApiKey.INIT_PRODUCER_ID).once().answerWith(Errors.UNKNOWN_SERVER_ERROR);
+        try (CapturedLog log = new CapturedLog();
+                var producer = createProducer(cluster, settings -> settings)) {
+            producer.init().orElseThrow();
+
+            assertThat(log.lines("trying again with a new client"))
+                    .singleElement()
+                    .asString()
+                    .contains("UnknownServerException");
         }
     }
 
