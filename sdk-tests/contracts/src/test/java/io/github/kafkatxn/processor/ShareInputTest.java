@@ -83,11 +83,13 @@ class ShareInputTest {
         try (Processor processor = startWithOneRecord(kafka)) {
             acknowledgement.awaitHit();
             kafka.faults().on(ApiKey.SHARE_GROUP_HEARTBEAT).answerWith(Errors.UNKNOWN_SERVER_ERROR);
-            eventually("a new consumer").until(() -> !log.lines("replacing the consumer").isEmpty());
+            eventually("a new consumer")
+                    .until(() -> !log.lines("replacing the consumer").isEmpty());
 
             acknowledgement.release();
 
-            eventually("the warning").until(() -> !log.lines("could not release").isEmpty());
+            eventually("the warning")
+                    .until(() -> !log.lines("could not release").isEmpty());
             assertThat(log.lines("could not release").get(0)).contains("the lane has replaced its consumer");
             assertThat(processor.stopReason()).isEmpty();
         }
