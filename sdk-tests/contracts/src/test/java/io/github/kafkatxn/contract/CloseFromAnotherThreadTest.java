@@ -82,9 +82,14 @@ class CloseFromAnotherThreadTest {
         }
     }
 
-    @RepeatedTest(8)
+    /** KafkaProducer would wait until its request timeout, so that timeout is longer than the wait of this test. */
+    @RepeatedTest(value = 8, failureThreshold = 1)
     void closeDoesNotWaitForTheCommitOfAnEmptyTransaction(ReferenceCluster kafka) {
-        try (var producer = Calls.createProducer(kafka, settings -> settings)) {
+        try (var producer = Calls.createProducer(
+                kafka,
+                settings -> settings.transactionTimeout(Duration.ofMinutes(10))
+                        .property("delivery.timeout.ms", 600_000)
+                        .property("request.timeout.ms", 300_000))) {
             producer.init().orElseThrow();
             CountDownLatch commits = new CountDownLatch(5_000);
             var close = new FutureTask<>(() -> commits.await(60, TimeUnit.SECONDS)
