@@ -205,6 +205,9 @@ final class Settings {
         Object reset = consumer.remove(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG);
         Map<String, Object> parsed = parse(consumer);
         Duration maxPollInterval = Duration.ofMillis(number(parsed, ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG));
+        require(
+                maxPollInterval.toMillis() >= 1_000,
+                "max.poll.interval.ms=" + maxPollInterval.toMillis() + " must be at least 1000");
         int session = number(parsed, ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG);
         int heartbeat = number(parsed, ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG);
         require(heartbeat > 0, "heartbeat.interval.ms=" + heartbeat + " must be at least 1");

@@ -42,6 +42,7 @@ class ProcessorBuilderTest {
                                 .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {}),
                         "needs deadLetterTopic"),
                 Arguments.of(builder(servers).consumerProperty("request.timeout.ms", 0), "at least 1"),
+                Arguments.of(builder(servers).consumerProperty("max.poll.interval.ms", 60), "at least 1000"),
                 Arguments.of(builder(servers).consumerProperty("client.id", "x".repeat(40_000)), "at most 30000"),
                 Arguments.of(builder(servers).producerProperty("client.id", "x".repeat(40_000)), "at most 30000"),
                 Arguments.of(builder(servers).consumerProperty("default.api.timeout.ms", 0), "at least 1"),
