@@ -17,8 +17,10 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.requests.JoinGroupRequest;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,6 +76,7 @@ final class OffsetsSender {
             Deadline deadline) {
         sentByClient = true;
         check(group);
+        offsets.values().forEach(OffsetsSender::checkLength);
         try {
             OffsetsPath path = choose(offsets, group, topicIds, deadline);
             LOG.debug("{}: sent offsets {} of {}: {}", settings.transactionalId(), offsets, group, path);
@@ -98,7 +101,6 @@ final class OffsetsSender {
         if (internals.isPresent()) {
             ProducerInternals known = internals.get();
             if (!known.isTransactionVersion2()) {
-
                 sendByClient(offsets, group, deadline);
                 return OffsetsPath.TRANSACTION_VERSION_1;
             }
@@ -169,6 +171,15 @@ final class OffsetsSender {
      */
     void close(Deadline deadline) {
         wire.close(deadline);
+    }
+
+    /** Rejects metadata that no request can contain. KafkaProducer would report only a timeout. */
+    private static void checkLength(OffsetAndMetadata offset) {
+        int bytes = Utils.utf8Length(offset.metadata());
+        if (bytes > Short.MAX_VALUE) {
+            throw new OffsetMetadataTooLarge("the metadata of an offset has " + bytes
+                    + " bytes, but the Kafka protocol allows at most " + Short.MAX_VALUE);
+        }
     }
 
     /** Checks the group metadata like KafkaProducer. */

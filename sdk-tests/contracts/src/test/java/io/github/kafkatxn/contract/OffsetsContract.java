@@ -5,7 +5,6 @@ import static io.github.kafkatxn.contract.Calls.groupMetadata;
 import static io.github.kafkatxn.contract.Calls.retry;
 import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
@@ -108,7 +107,7 @@ abstract class OffsetsContract extends ProducerContract {
 
     @Test
     void metadataThatExceedsTheLimitOfTheProtocolIsRejected() {
-        assumeTrue(target().transactionVersion() >= 2, "with transaction version 1, KafkaProducer sends the offsets");
+
         Setup s = new Setup();
 
         TxnError error = error(s.transaction.sendOffsetsToTransaction(
@@ -116,6 +115,8 @@ abstract class OffsetsContract extends ProducerContract {
 
         assertThat(error.action()).isEqualTo(Action.STOP);
         assertThat(error.message()).contains(s.in.toString(), "at most 32767");
+        assertThat(s.transaction.abort().isSuccess()).as("abort").isTrue();
+        assertCanCommit(s.producer);
     }
 
     /** The metadata of one offset is longer than {@code offset.metadata.max.bytes}. */

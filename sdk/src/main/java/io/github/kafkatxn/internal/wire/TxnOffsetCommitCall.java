@@ -16,11 +16,9 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.CoordinatorNotAvailableException;
 import org.apache.kafka.common.errors.NotCoordinatorException;
-import org.apache.kafka.common.errors.OffsetMetadataTooLarge;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,26 +88,8 @@ final class TxnOffsetCommitCall {
      * @return how the offsets were sent
      */
     OffsetsRoute run(RetryLoop retries, Consumer<RuntimeException> onRetry) {
-        rejectTooLongMetadata();
         retries.run(this::attempt, this::deadlineError, onRetry, deadline);
         return route;
-    }
-
-    /** Rejects metadata that no request can contain. The group coordinator checks its own, lower limit. */
-    private void rejectTooLongMetadata() {
-        Map<TopicPartition, ApiException> tooLong = new HashMap<>();
-        pending.forEach((partition, offset) -> {
-            int bytes = Utils.utf8Length(offset.metadata());
-            if (bytes > Short.MAX_VALUE) {
-                tooLong.put(
-                        partition,
-                        new OffsetMetadataTooLarge("the metadata of the offset of " + partition + " has " + bytes
-                                + " bytes, but the Kafka protocol allows at most " + Short.MAX_VALUE));
-            }
-        });
-        if (!tooLong.isEmpty()) {
-            throw new RejectedPartitionsException(ErrorCodeExceptions.decisive(tooLong), tooLong);
-        }
     }
 
     /** {@return the temporary error of this attempt, or null after success} */
