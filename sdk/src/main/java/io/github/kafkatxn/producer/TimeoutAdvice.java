@@ -33,7 +33,7 @@ final class TimeoutAdvice {
         return "Check that the brokers (bootstrap.servers=" + properties.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG)
                 + ") are running, that the topics and partitions exist and have enough in-sync replicas, and that no record exceeds"
                 + " max.message.bytes of its topic. With a quota or large transactions, send fewer records in each"
-                + " transaction. With slow brokers, increase request.timeout.ms (now "
+                + " transaction; a processor and an outbox do this by themselves. With slow brokers, increase request.timeout.ms (now "
                 + properties.get(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG) + "), max.block.ms (now "
                 + settings.maxBlock().toMillis() + ") and delivery.timeout.ms (now "
                 + properties.get(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG) + ").";
