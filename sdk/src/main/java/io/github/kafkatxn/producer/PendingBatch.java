@@ -270,6 +270,9 @@ final class PendingBatch {
         if (why instanceof LinkageError) {
             return "correct the class path; the log of the pool has the stack trace.";
         }
+        if (why instanceof OutOfMemoryError) {
+            return "make the same call again; if this happens often, give the process more memory, or decrease batch.size and buffer.memory.";
+        }
         if (isErrorOfCode(why)) {
             return "correct the code that has thrown the error, such as an interceptor. The log has the stack trace.";
         }

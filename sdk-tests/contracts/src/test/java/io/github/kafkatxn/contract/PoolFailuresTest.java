@@ -54,6 +54,34 @@ class PoolFailuresTest extends ProducerContract {
         return target;
     }
 
+    @Test
+    void aBatchThatExhaustsTheHeapDoesNotBlameTheBrokers() {
+        String out = topic("out");
+        var settings = defaults().property("interceptor.classes", FullHeap.class.getName());
+        try (TransactionPool<String, String> pool = pool(settings, 1)) {
+            assertThat(send(pool, LONG, out, "a"))
+                    .isInstanceOfSatisfying(
+                            NotCommitted.class,
+                            failed -> assertThat(failed.error().message())
+                                    .contains("OutOfMemoryError", "more memory")
+                                    .doesNotContain("check the brokers"));
+        }
+    }
+
+    /** Fails in the same call as the allocation of a record batch. */
+    public static final class FullHeap implements ProducerInterceptor<byte[], byte[]> {
+        @Override
+        public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
+            throw new OutOfMemoryError("Java heap space");
+        }
+
+        @Override
+        public void configure(Map<String, ?> properties) {}
+
+        @Override
+        public void close() {}
+    }
+
     /** Four calls write to a partition whose replicas are not in sync. No timeout frees their producers. */
     @Test
     void callsForAnUnavailablePartitionDoNotBlockTheOthers() {
