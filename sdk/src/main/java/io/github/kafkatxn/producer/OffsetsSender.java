@@ -6,6 +6,7 @@ import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.internal.wire.LazyConnections;
 import io.github.kafkatxn.internal.wire.OffsetParts;
 import io.github.kafkatxn.internal.wire.OffsetsRoute;
+import io.github.kafkatxn.internal.wire.RejectedPartitionsException;
 import io.github.kafkatxn.internal.wire.TransactionalIdentity;
 import io.github.kafkatxn.internal.wire.TransactionalOffsets;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
@@ -76,7 +77,7 @@ final class OffsetsSender {
             Deadline deadline) {
         sentByClient = true;
         check(group);
-        offsets.values().forEach(OffsetsSender::checkLength);
+        offsets.forEach(OffsetsSender::checkLength);
         try {
             OffsetsPath path = choose(offsets, group, topicIds, deadline);
             LOG.debug("{}: sent offsets {} of {}: {}", settings.transactionalId(), offsets, group, path);
@@ -174,11 +175,12 @@ final class OffsetsSender {
     }
 
     /** Rejects metadata that no request can contain. KafkaProducer would report only a timeout. */
-    private static void checkLength(OffsetAndMetadata offset) {
+    private static void checkLength(TopicPartition partition, OffsetAndMetadata offset) {
         int bytes = Utils.utf8Length(offset.metadata());
         if (bytes > Short.MAX_VALUE) {
-            throw new OffsetMetadataTooLarge("the metadata of an offset has " + bytes
+            var tooLong = new OffsetMetadataTooLarge("the metadata of the offset of " + partition + " has " + bytes
                     + " bytes, but the Kafka protocol allows at most " + Short.MAX_VALUE);
+            throw new RejectedPartitionsException(tooLong, Map.of(partition, tooLong));
         }
     }
 

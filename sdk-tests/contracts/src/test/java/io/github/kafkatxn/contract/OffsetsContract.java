@@ -109,9 +109,16 @@ abstract class OffsetsContract extends ProducerContract {
     void metadataThatExceedsTheLimitOfTheProtocolIsRejected() {
 
         Setup s = new Setup();
+        TopicPartition other = new TopicPartition(topic("other"), 0);
 
+        // The metadata of s.in has fewer characters, but more bytes.
         TxnError error = error(s.transaction.sendOffsetsToTransaction(
-                Map.of(s.in, new OffsetAndMetadata(5, "m".repeat(40_000))), s.group()));
+                Map.of(
+                        s.in,
+                        new OffsetAndMetadata(5, "€".repeat(12_000)),
+                        other,
+                        new OffsetAndMetadata(5, "m".repeat(20_000))),
+                s.group()));
 
         assertThat(error.action()).isEqualTo(Action.STOP);
         assertThat(error.message()).contains(s.in.toString(), "at most 32767");
