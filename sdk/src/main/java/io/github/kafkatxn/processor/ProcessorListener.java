@@ -72,7 +72,8 @@ public interface ProcessorListener {
     default void onClientClosed(int lane, String clientId) {}
 
     /**
-     * Input records were committed, dead letters not included.
+     * Input records were committed, dead letters not included. The processor does not call this method if it cannot
+     * find out the outcome of the commit.
      *
      * @param lane number of the lane
      * @param records how many
@@ -81,7 +82,8 @@ public interface ProcessorListener {
 
     /**
      * A dead letter was committed. With {@link Guarantee#EXACTLY_ONCE}, its transaction also contains the offset or
-     * acknowledgement of its record.
+     * acknowledgement of its record. The processor does not call this method if it cannot find out the outcome of the
+     * commit.
      *
      * @param lane number of the lane
      * @param partition the partition of the input record

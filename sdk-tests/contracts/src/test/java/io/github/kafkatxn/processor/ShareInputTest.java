@@ -31,7 +31,10 @@ class ShareInputTest {
     @AutoClose
     private final CapturedLog log = new CapturedLog();
 
-    /** Otherwise a stopping lane could close its consumer without the acknowledgement, and duplicate the output. */
+    /**
+     * A stopping lane closes its consumer when the commit queue is empty. A missing acknowledgement duplicates the
+     * output.
+     */
     @Test
     @WithKafka
     void theLaneCanAcknowledgeARecordBeforeItLeavesTheCommitQueue(ReferenceCluster kafka) {
@@ -53,7 +56,7 @@ class ShareInputTest {
         }
     }
 
-    /** Otherwise the lane could start a second record that it must process alone because of its delivery count. */
+    /** A lane starts a record with a high delivery count only if no transaction contains other records. */
     @Test
     @WithKafka(shareVersion = 3)
     void anAbortedTransactionKeepsItsRecordsUntilTheLaneTakesThemBack(ReferenceCluster kafka) {
