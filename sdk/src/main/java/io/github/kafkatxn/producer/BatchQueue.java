@@ -204,7 +204,7 @@ final class BatchQueue {
 
     /**
      * Waiting batches keep this error as the reason for a missed deadline. If no producer is connected and the error is
-     * permanent, they fail now.
+     * permanent or an {@link OutOfMemoryError}, they fail now.
      */
     void cannotConnect(String transactionalId, TxnError error) {
         boolean first;
@@ -215,7 +215,10 @@ final class BatchQueue {
             all().forEach(batch -> batch.failed(error));
             // If the same settings have worked before, the cause is probably temporary, such as a replaced key store.
             boolean temporary = hasConnected && error.cause() instanceof ClientCreationException;
-            if (connected.get() == 0 && error.action() == Action.STOP && !temporary) {
+            if (connected.get() == 0 && error.cause() instanceof OutOfMemoryError) {
+                // The callers can repeat these batches, because the next attempt may have enough memory.
+                all().forEach(batch -> batch.end(error.cause()));
+            } else if (connected.get() == 0 && error.action() == Action.STOP && !temporary) {
                 all().forEach(batch -> batch.reject(error));
             }
         }

@@ -41,6 +41,9 @@ final class ConfigurationAdvice {
         if (setting != null) {
             return setting;
         }
+        if (cause instanceof OutOfMemoryError) {
+            return "the memory limits of the process";
+        }
         return cause instanceof IllegalStateException
                 ? "the code that makes this call at the wrong time"
                 : UNKNOWN_REASON;

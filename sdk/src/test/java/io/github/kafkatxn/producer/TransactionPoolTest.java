@@ -169,9 +169,11 @@ class TransactionPoolTest {
                 start(SETTINGS.toBuilder().retry(retry).build(), 1)) {
             assertThat(errors.await(60, TimeUnit.SECONDS)).isTrue();
             assertThat(pool.run(Duration.ofSeconds(20), batch -> batch.send(new ProducerRecord<>("out", "a"))))
-                    .isInstanceOfSatisfying(
-                            NotCommitted.class,
-                            not -> assertThat(not.error().cause()).isInstanceOf(OutOfMemoryError.class));
+                    .isInstanceOfSatisfying(NotCommitted.class, not -> {
+                        assertThat(not.error().cause()).isInstanceOf(OutOfMemoryError.class);
+                        assertThat(not.error().action()).isEqualTo(Action.RETRY_CALL);
+                        assertThat(not.error().nextStep()).contains("more memory");
+                    });
         }
     }
 
