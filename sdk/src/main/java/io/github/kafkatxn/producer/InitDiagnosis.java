@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class InitDiagnosis {
     private static final Duration LIMIT = Duration.ofSeconds(3);
     private static final Duration SHORT_CALL = Duration.ofSeconds(1);
+    private static final long LONGEST_BACKOFF_MILLIS = 1_000;
     private static final String MAX_TIMEOUT = "transaction.max.timeout.ms";
     private static final String REPLICATION = "transaction.state.log.replication.factor";
     private static final String IN_SYNC = "transaction.state.log.min.isr";
@@ -61,18 +62,30 @@ final class InitDiagnosis {
         boolean interrupted = Thread.interrupted();
         try {
             InitDiagnosis found = ask(settings, call, timedOut);
-            return timedOut && settings.callTimeout().compareTo(SHORT_CALL) < 0
-                    ? new InitDiagnosis(
-                            "callTimeout is only " + settings.callTimeout().toMillis()
-                                    + " ms, which can be too short. Increase it; in a processor, increase"
-                                    + " transaction.timeout.ms instead. " + found.text,
-                            found.waitsForMarkers)
+            return timedOut
+                    ? new InitDiagnosis(unsuitableSettings(settings) + found.text, found.waitsForMarkers)
                     : found;
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
         }
+    }
+
+    /** {@return sentences about the settings of the producer that can cause a timeout with healthy brokers} */
+    private static String unsuitableSettings(ProducerSettings settings) {
+        String text = "";
+        if (settings.callTimeout().compareTo(SHORT_CALL) < 0) {
+            text += "callTimeout is only " + settings.callTimeout().toMillis()
+                    + " ms, which can be too short. Increase it; in a processor, increase"
+                    + " transaction.timeout.ms instead. ";
+        }
+        long backoff = Long.parseLong(String.valueOf(settings.properties().get(ProducerConfig.RETRY_BACKOFF_MS_CONFIG))
+                .trim());
+        if (backoff > LONGEST_BACKOFF_MILLIS) {
+            text += "retry.backoff.ms=" + backoff + " delays init. Keep it at " + LONGEST_BACKOFF_MILLIS + " or less. ";
+        }
+        return text;
     }
 
     private static InitDiagnosis ask(ProducerSettings settings, Deadline call, boolean timedOut) {

@@ -23,4 +23,18 @@ class InitDiagnosisTest {
                 .as(text)
                 .isEqualTo(named);
     }
+
+    @ParameterizedTest
+    @CsvSource({"1000, false", "5000, true"})
+    void aLongBackoffIsNamedAsACauseOfATimeout(long millis, boolean named) {
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers("localhost:1")
+                .transactionalId("id")
+                .property("retry.backoff.ms", millis)
+                .build();
+
+        String text = InitDiagnosis.of(settings, Deadline.in(Duration.ofMillis(100)), true).text;
+
+        assertThat(text.contains("retry.backoff.ms=" + millis)).as(text).isEqualTo(named);
+    }
 }
