@@ -270,13 +270,15 @@ final class PendingBatch {
         if (why instanceof LinkageError) {
             return "correct the class path; the log of the pool has the stack trace.";
         }
-        if (why instanceof OutOfMemoryError) {
-            return "make the same call again; if this happens often, give the process more memory, or decrease batch.size and buffer.memory.";
-        }
         if (isErrorOfCode(why)) {
             return "correct the code that has thrown the error, such as an interceptor. The log has the stack trace.";
         }
-        return isMissingTopic(lastFailure)
+        TxnError earlier = lastFailure;
+        if (why instanceof OutOfMemoryError || (earlier != null && earlier.cause() instanceof OutOfMemoryError)) {
+            return "make the same call again; if this happens often, check the memory and thread limits of the process."
+                    + " If the heap is full, increase it, or decrease batch.size and buffer.memory.";
+        }
+        return isMissingTopic(earlier)
                 ? "create the topic, or correct its name; then make the same call again."
                 : "make the same call again; if this happens often, check the brokers, or increase the timeout of run().";
     }

@@ -42,7 +42,7 @@ final class ConfigurationAdvice {
             return setting;
         }
         if (cause instanceof OutOfMemoryError) {
-            return "the memory limits of the process";
+            return "the memory or thread limits of the process";
         }
         return cause instanceof IllegalStateException
                 ? "the code that makes this call at the wrong time"

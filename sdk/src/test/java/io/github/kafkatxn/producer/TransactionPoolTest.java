@@ -10,9 +10,13 @@ import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.BatchResult.Committed;
 import io.github.kafkatxn.result.BatchResult.NotCommitted;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
 import io.github.resilience4j.retry.RetryConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +25,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RoundRobinPartitioner;
 import org.apache.kafka.common.errors.SerializationException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -172,9 +177,21 @@ class TransactionPoolTest {
                     .isInstanceOfSatisfying(NotCommitted.class, not -> {
                         assertThat(not.error().cause()).isInstanceOf(OutOfMemoryError.class);
                         assertThat(not.error().action()).isEqualTo(Action.RETRY_CALL);
-                        assertThat(not.error().nextStep()).contains("more memory");
+                        assertThat(not.error().nextStep()).contains("memory and thread limits");
                     });
         }
+    }
+
+    @Test
+    void aBatchThatTimesOutAfterAnOutOfMemoryErrorDoesNotBlameTheBrokers() {
+        TxnError earlier =
+                ErrorClassifier.classify(Operation.INIT, new OutOfMemoryError(), ErrorClassifier.Condition.NEW);
+        PendingBatch batch = new PendingBatch(List.of(), Deadline.in(Duration.ZERO), earlier);
+
+        assertThat(batch.end(new TimeoutException("the deadline has passed")))
+                .isInstanceOfSatisfying(
+                        NotCommitted.class,
+                        not -> assertThat(not.error().nextStep()).contains("memory and thread limits"));
     }
 
     @Test

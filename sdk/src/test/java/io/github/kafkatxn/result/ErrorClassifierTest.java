@@ -37,6 +37,7 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -48,6 +49,13 @@ class ErrorClassifierTest {
     @AfterEach
     void clearInterruptFlag() {
         Thread.interrupted();
+    }
+
+    @Test
+    void anOutOfMemoryErrorDoesNotBlameASettingOrAPermission() {
+        assertThat(ErrorClassifier.classify(INIT, new OutOfMemoryError(), ErrorClassifier.Condition.NEW)
+                        .nextStep())
+                .contains("the memory or thread limits of the process");
     }
 
     @ParameterizedTest(name = "{0}")

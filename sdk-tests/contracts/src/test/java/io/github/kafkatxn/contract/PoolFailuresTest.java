@@ -63,12 +63,12 @@ class PoolFailuresTest extends ProducerContract {
                     .isInstanceOfSatisfying(
                             NotCommitted.class,
                             failed -> assertThat(failed.error().message())
-                                    .contains("OutOfMemoryError", "more memory")
+                                    .contains("OutOfMemoryError", "memory and thread limits")
                                     .doesNotContain("check the brokers"));
         }
     }
 
-    /** Fails in the same call as the allocation of a record batch. */
+    /** Makes {@code KafkaProducer.send} throw, as a full heap would. */
     public static final class FullHeap implements ProducerInterceptor<byte[], byte[]> {
         @Override
         public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
