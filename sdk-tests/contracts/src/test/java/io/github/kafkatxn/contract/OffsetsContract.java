@@ -139,13 +139,8 @@ abstract class OffsetsContract extends ProducerContract {
         assertThat(error.action()).isEqualTo(Action.STOP);
         assertThat(error.message()).contains(s.in.toString(), "offset.metadata.max.bytes");
         assertThat(error.partitions()).containsOnlyKeys(s.in);
-        if (target().transactionVersion() < 2) {
-            // KafkaProducer has sent the offsets, and cannot be used after this error.
-            assertThat(s.transaction.abort().action()).contains(Action.RECREATE);
-        } else {
-            assertThat(s.transaction.abort().isSuccess()).as("abort").isTrue();
-            assertCanCommit(s.producer);
-        }
+        assertThat(s.transaction.abort().isSuccess()).as("abort").isTrue();
+        assertCanCommit(s.producer);
     }
 
     /**

@@ -20,6 +20,7 @@ public final class TransactionalOffsets {
     private final BrokerConnections connections;
     private final GroupCoordinators coordinators;
     private final TopicIds topics;
+    private final OffsetMetadataCheck metadata;
     private final RetryLoop retries;
 
     /**
@@ -33,6 +34,7 @@ public final class TransactionalOffsets {
         this.connections = BrokerConnections.open(config);
         this.coordinators = new GroupCoordinators(connections, maxIdle);
         this.topics = new TopicIds(connections, maxIdle);
+        this.metadata = new OffsetMetadataCheck(connections, coordinators);
         this.retries = new RetryLoop(config, connections::pause);
     }
 
@@ -58,6 +60,19 @@ public final class TransactionalOffsets {
             Consumer<RuntimeException> onRetry) {
         return new TxnOffsetCommitCall(connections, coordinators, topics, producer, group, offsets, topicIds, deadline)
                 .run(retries, onRetry);
+    }
+
+    /**
+     * Rejects offsets whose metadata is longer than the group coordinator allows. {@link #send} needs no such check,
+     * because the response of the coordinator names the partitions, and the transaction can be aborted.
+     *
+     * @param offsets the offsets that {@code KafkaProducer} will send
+     * @param group the id of the group
+     * @param deadline when to give up
+     * @throws RejectedPartitionsException with the partitions whose metadata is too long
+     */
+    public void checkMetadata(Map<TopicPartition, OffsetAndMetadata> offsets, String group, Deadline deadline) {
+        metadata.requireAllowed(offsets, group, deadline);
     }
 
     /**
