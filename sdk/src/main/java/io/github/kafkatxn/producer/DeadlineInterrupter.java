@@ -114,13 +114,13 @@ final class DeadlineInterrupter implements AutoCloseable {
 
     private void watched() {
         synchronized (LOCK) {
-            OPEN.add(this);
             if (!running) {
                 Thread watchdog = new Thread(DeadlineInterrupter::watch, "kafka-txn-deadlines");
                 watchdog.setDaemon(true);
                 watchdog.start();
                 running = true;
             }
+            OPEN.add(this);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.Bootstrap;
+import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.internal.wire.CoordinatorLookup;
 import io.github.kafkatxn.internal.wire.Deadline;
@@ -57,14 +58,11 @@ final class InitDiagnosis {
     }
 
     /** {@return the diagnosis of an init that has timed out, or that the coordinator has rejected} */
-    static InitDiagnosis of(ProducerSettings settings, Deadline call, boolean timedOut) {
+    static InitDiagnosis of(ProducerSettings settings, Deadline call, boolean suspectsAddress) {
         // With the interrupt flag set, every wait would end immediately.
         boolean interrupted = Thread.interrupted();
         try {
-            InitDiagnosis found = ask(settings, call, timedOut);
-            return timedOut
-                    ? new InitDiagnosis(unsuitableSettings(settings) + found.text, found.waitsForMarkers)
-                    : found;
+            return ask(settings, call, suspectsAddress);
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
@@ -73,7 +71,7 @@ final class InitDiagnosis {
     }
 
     /** {@return sentences about the settings of the producer that can cause a timeout with healthy brokers} */
-    private static String unsuitableSettings(ProducerSettings settings) {
+    static String unsuitableSettings(ProducerSettings settings) {
         String text = "";
         if (settings.callTimeout().compareTo(SHORT_CALL) < 0) {
             text += "callTimeout is only " + settings.callTimeout().toMillis()
@@ -83,31 +81,40 @@ final class InitDiagnosis {
         long backoff = Long.parseLong(String.valueOf(settings.properties().get(ProducerConfig.RETRY_BACKOFF_MS_CONFIG))
                 .trim());
         if (backoff > LONGEST_BACKOFF_MILLIS) {
-            text += "retry.backoff.ms=" + backoff + " delays init. Keep it at " + LONGEST_BACKOFF_MILLIS + " or less. ";
+            text += "retry.backoff.ms=" + backoff + " delays init. Set this property to " + LONGEST_BACKOFF_MILLIS
+                    + " or less. ";
         }
         return text;
     }
 
-    private static InitDiagnosis ask(ProducerSettings settings, Deadline call, boolean timedOut) {
+    private static InitDiagnosis ask(ProducerSettings settings, Deadline call, boolean suspectsAddress) {
         Object servers = settings.properties().get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
         // Use a new deadline, so that a timeout message names only the wait of the diagnosis.
         Deadline deadline = Deadline.in(call.within(LIMIT).remaining());
         try {
             Admin admin = Admin.create(adminProperties(settings, deadline));
             try {
-                return askBrokers(admin, servers, settings, deadline, timedOut);
+                return askBrokers(admin, servers, settings, deadline, suspectsAddress);
             } finally {
                 admin.close(Duration.ZERO);
             }
         } catch (KafkaException e) {
             return new InitDiagnosis(
-                    "Could not connect to the brokers at bootstrap.servers=" + servers + ": " + e.getMessage() + ".",
+                    Causes.withRoot(
+                                    "Could not ask the brokers at bootstrap.servers=" + servers + " for the reason: "
+                                            + e.getMessage(),
+                                    e)
+                            + ".",
                     false);
         }
     }
 
     private static InitDiagnosis askBrokers(
-            Admin admin, @Nullable Object servers, ProducerSettings settings, Deadline deadline, boolean timedOut) {
+            Admin admin,
+            @Nullable Object servers,
+            ProducerSettings settings,
+            Deadline deadline,
+            boolean suspectsAddress) {
         // Send these requests first and read their responses later, because the coordinator lookup can take long.
         KafkaFuture<Collection<Node>> brokers = admin.describeCluster().nodes();
         Future<Config> config = brokers.toCompletionStage()
@@ -125,7 +132,7 @@ final class InitDiagnosis {
         }
         Collection<Node> nodes = get(brokers, deadline);
         String ofCoordinator = "coordinator of " + settings.transactionalId() + ": " + coordinator.description();
-        String reachable = timedOut && coordinator.found()
+        String reachable = suspectsAddress && coordinator.found()
                 ? " If this repeats, check the address of the coordinator (advertised.listeners of the brokers), and"
                         + " that it responds within request.timeout.ms="
                         + settings.properties().get(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG) + "."

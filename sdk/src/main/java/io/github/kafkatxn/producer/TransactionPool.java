@@ -6,6 +6,7 @@ import io.github.kafkatxn.result.BatchResult;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.ProducerConfig;
@@ -81,7 +82,7 @@ public final class TransactionPool<K, V> implements AutoCloseable {
     private static final int MAX_PRODUCERS = 1_000;
 
     private final BatchQueue queue;
-    private final List<PooledProducer> producers;
+    private final List<PooledProducer> producers = new CopyOnWriteArrayList<>();
     private final ListenerNotifier listeners;
     private final Duration closeTimeout;
     private final Serializer<? super K> keySerializer;
@@ -105,8 +106,6 @@ public final class TransactionPool<K, V> implements AutoCloseable {
         this.queue = new BatchQueue(
                 settings.size(),
                 String.valueOf(settings.get(0).properties().get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG)));
-        this.producers =
-                settings.stream().map(own -> new PooledProducer(queue, own)).toList();
     }
 
     /**
@@ -150,20 +149,35 @@ public final class TransactionPool<K, V> implements AutoCloseable {
                 .toList();
         Serializer<? super K> key = keySerializer.get();
         Serializer<? super V> value = null;
+        TransactionPool<K, V> pool;
         try {
             value = valueSerializer.get();
             RecordData.configure(key, settings.properties(), true);
             RecordData.configure(value, settings.properties(), false);
-            TransactionPool<K, V> pool = new TransactionPool<>(
+            pool = new TransactionPool<>(
                     all,
                     new ListenerNotifier(settings.transactionalId(), settings.listeners()),
                     RecordData.withMetrics(key),
                     RecordData.withMetrics(value));
-            pool.producers.forEach(Thread::start);
-            return pool;
         } catch (Throwable e) {
             Utils.closeQuietly(key, "key serializer");
             Utils.closeQuietly(value, "value serializer");
+            throw e;
+        }
+        pool.startProducers(all);
+        return pool;
+    }
+
+    /** Closes the pool if a producer cannot start, for example because the process has too many threads. */
+    private void startProducers(List<ProducerSettings> settings) {
+        try {
+            for (ProducerSettings own : settings) {
+                PooledProducer producer = new PooledProducer(queue, own);
+                producer.start();
+                producers.add(producer);
+            }
+        } catch (Throwable e) {
+            close();
             throw e;
         }
     }
@@ -254,10 +268,14 @@ public final class TransactionPool<K, V> implements AutoCloseable {
         for (PooledProducer producer : producers) {
             // Close the producers in parallel, because each of them can take the whole timeout.
             Duration left = deadline.remaining().plusMillis(1);
-            Thread thread = new Thread(() -> producer.close(left), producer.getName() + " | close");
-            thread.setDaemon(true);
-            thread.start();
-            closing.add(thread);
+            try {
+                Thread thread = new Thread(() -> producer.close(left), producer.getName() + " | close");
+                thread.setDaemon(true);
+                thread.start();
+                closing.add(thread);
+            } catch (OutOfMemoryError noThread) {
+                producer.close(left);
+            }
         }
         closing.forEach(deadline::join);
     }

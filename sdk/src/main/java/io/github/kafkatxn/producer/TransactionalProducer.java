@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.PartitionInfo;
@@ -334,7 +335,15 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
 
     private ProducerCore<K, V> connect() {
         RetryClock clock = new RetryClock();
-        ProducerCore<K, V> created = new ProducerCore<>(settings, newClient(clock), clock, listeners);
+        Producer<K, V> client = newClient(clock);
+        ProducerCore<K, V> created;
+        try {
+            created = new ProducerCore<>(settings, client, clock, listeners);
+        } catch (OutOfMemoryError e) {
+            // For example, the process has too many threads. The constructor of the client wraps this error too.
+            client.close(Duration.ZERO);
+            throw new KafkaException(e);
+        }
         core = created;
         if (closed) {
             // Another thread has closed the producer, but has not seen this client.
@@ -384,16 +393,17 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
         }
         boolean unclear = failure instanceof TimeoutException || ProducerCore.isPlainKafkaException(failure);
         if (unclear && current.state() != ProducerState.CLOSED) {
+            boolean timedOut = failure instanceof TimeoutException;
+            boolean afterServerError = timedOut && lastServerError != null;
             // After a server error, the address of the coordinator is not the likely cause of a timeout.
-            boolean afterServerError = failure instanceof TimeoutException && lastServerError != null;
-            InitDiagnosis diagnosis =
-                    InitDiagnosis.of(settings, deadline, failure instanceof TimeoutException && !afterServerError);
+            InitDiagnosis diagnosis = InitDiagnosis.of(settings, deadline, timedOut && !afterServerError);
             waitsForMarkers = diagnosis.waitsForMarkers;
+            String causes = timedOut ? InitDiagnosis.unsuitableSettings(settings) : "";
             String earlier = afterServerError
                     ? " Check the logs of the brokers, because an earlier attempt of this call failed with "
                             + lastServerError
                     : "";
-            error = ErrorBuilder.withDetail(error, diagnosis.text + earlier);
+            error = ErrorBuilder.withDetail(error, causes + diagnosis.text + earlier);
         }
         return TxnResult.failure(error);
     }

@@ -2,7 +2,6 @@ package io.github.kafkatxn.producer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.internal.wire.Deadline;
 import java.time.Duration;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -17,7 +16,7 @@ class InitDiagnosisTest {
                 .callTimeout(Duration.ofMillis(millis))
                 .build();
 
-        String text = InitDiagnosis.of(settings, Deadline.in(Duration.ofMillis(50)), true).text;
+        String text = InitDiagnosis.unsuitableSettings(settings);
 
         assertThat(text.contains("callTimeout is only " + millis + " ms"))
                 .as(text)
@@ -33,7 +32,7 @@ class InitDiagnosisTest {
                 .property("retry.backoff.ms", millis)
                 .build();
 
-        String text = InitDiagnosis.of(settings, Deadline.in(Duration.ofMillis(100)), true).text;
+        String text = InitDiagnosis.unsuitableSettings(settings);
 
         assertThat(text.contains("retry.backoff.ms=" + millis)).as(text).isEqualTo(named);
     }

@@ -43,6 +43,17 @@ class ServerErrorDuringInitTest {
     }
 
     @Test
+    void aTimeoutAfterAServerErrorNamesALongBackoff(ReferenceCluster cluster) {
+        cluster.faults().on(ApiKey.FIND_COORDINATOR).once().answerWith(Errors.UNKNOWN_SERVER_ERROR);
+        cluster.faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().hold();
+        try (var producer = createProducer(
+                cluster,
+                settings -> settings.callTimeout(Duration.ofSeconds(10)).property("retry.backoff.ms", 1_100))) {
+            assertThat(error(producer.init()).message()).contains("retry.backoff.ms=1100", "an earlier attempt");
+        }
+    }
+
+    @Test
     void theDiagnosisDoesNotClaimToHaveWaitedForTheWholeCall(ReferenceCluster cluster) {
         cluster.faults().on(ApiKey.FIND_COORDINATOR).everyTime().hold();
         try (TransactionalProducer<String, String> producer =
