@@ -98,10 +98,10 @@ final class InitDiagnosis {
             } finally {
                 admin.close(Duration.ZERO);
             }
-        } catch (KafkaException e) {
+        } catch (KafkaException | OutOfMemoryError e) {
             return new InitDiagnosis(
                     Causes.withRoot(
-                                    "Could not ask the brokers at bootstrap.servers=" + servers + " for the reason: "
+                                    "Could not ask the brokers at bootstrap.servers=" + servers + " why init failed: "
                                             + e.getMessage(),
                                     e)
                             + ".",

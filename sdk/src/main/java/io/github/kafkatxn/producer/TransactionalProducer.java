@@ -340,7 +340,7 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
         try {
             created = new ProducerCore<>(settings, client, clock, listeners);
         } catch (OutOfMemoryError e) {
-            // For example, the process has too many threads. The constructor of the client wraps this error too.
+            // For example, the process has too many threads. Wrap the error, as the constructor of KafkaProducer does.
             client.close(Duration.ZERO);
             throw new KafkaException(e);
         }

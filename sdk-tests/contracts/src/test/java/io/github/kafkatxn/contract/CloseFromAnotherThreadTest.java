@@ -82,7 +82,7 @@ class CloseFromAnotherThreadTest {
         }
     }
 
-    /** KafkaProducer would wait until its request timeout, so that timeout is longer than the wait of this test. */
+    /** KafkaProducer would wait for request.timeout.ms. The test sets this timeout above its own wait. */
     @RepeatedTest(value = 8, failureThreshold = 1)
     void closeDoesNotWaitForTheCommitOfAnEmptyTransaction(ReferenceCluster kafka) {
         try (var producer = Calls.createProducer(

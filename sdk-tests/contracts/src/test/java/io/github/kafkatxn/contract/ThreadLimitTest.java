@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.management.UnixOperatingSystemMXBean;
+import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionPool;
 import io.github.kafkatxn.producer.TransactionalProducer;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -15,7 +18,11 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The process cannot create more threads. After each test, no thread of a producer may be left. */
 @Isolated("all producers share the thread that watches their deadlines")
@@ -58,16 +65,24 @@ class ThreadLimitTest {
         try (var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
             allowThreads(1);
 
-            assertThat(producer.init().error().orElseThrow().cause()).isInstanceOf(OutOfMemoryError.class);
+            assertThatCode(() -> assertThat(
+                                    producer.init().error().orElseThrow().cause())
+                            .isInstanceOf(OutOfMemoryError.class))
+                    .doesNotThrowAnyException();
         }
     }
 
-    @Test
-    void theDiagnosisOfInitNamesTheLimit() {
+    /** The diagnosis needs one thread for its admin client, and one for the lookup of the coordinator. */
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void theDiagnosisOfInitDoesNotThrow(int threads) {
         try (var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
-            allowThreads(2);
+            allowThreads(threads);
 
-            assertThat(producer.init().error().orElseThrow().message()).contains("unable to create native thread");
+            assertThatCode(() -> assertThat(
+                                    producer.init().error().orElseThrow().message())
+                            .contains("unable to create native thread"))
+                    .doesNotThrowAnyException();
         }
     }
 
@@ -86,6 +101,21 @@ class ThreadLimitTest {
         allowThreads(0);
 
         assertThatCode(pool::close).doesNotThrowAnyException();
+    }
+
+    @Test
+    @EnabledOnOs({OS.LINUX, OS.MAC})
+    void connectionsWithoutAThreadLeaveNoFilesOpen() {
+        var config = BrokerConnections.config(settings.properties());
+        var system = (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+        long before = system.getOpenFileDescriptorCount();
+        allowThreads(0);
+
+        for (int i = 0; i < 200; i++) {
+            assertThatThrownBy(() -> BrokerConnections.open(config)).isInstanceOf(OutOfMemoryError.class);
+        }
+
+        assertThat(system.getOpenFileDescriptorCount()).isLessThan(before + 200);
     }
 
     private void allowThreads(int count) {

@@ -20,6 +20,7 @@ import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,8 +79,14 @@ public final class BrokerConnections {
         KnownBrokers brokers = new KnownBrokers(config);
         Metrics metrics = new Metrics();
         KafkaClient client = ClientCompatibility.newNetworkClient(config, clientId, metrics, requestTimeout, brokers);
-        return new BrokerConnections(
-                new NetworkLoop(client, brokers, requestTimeout, loginsNeverBlock(config)), metrics, clientId);
+        try {
+            return new BrokerConnections(
+                    new NetworkLoop(client, brokers, requestTimeout, loginsNeverBlock(config)), metrics, clientId);
+        } catch (OutOfMemoryError noThread) {
+            Utils.closeQuietly(client, "network client");
+            metrics.close();
+            throw noThread;
+        }
     }
 
     /**
