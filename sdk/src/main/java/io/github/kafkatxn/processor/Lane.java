@@ -446,10 +446,17 @@ final class Lane {
     }
 
     private void stopAfter(String what, Throwable thrown) {
-        stop(
-                thrown instanceof InterruptedException || thrown instanceof InterruptException
-                        ? StopReason.of(Kind.REQUESTED, "The thread of " + what + " was interrupted.")
-                        : StopReason.unexpected(what, thrown));
+        while (true) {
+            try {
+                stop(
+                        thrown instanceof InterruptedException || thrown instanceof InterruptException
+                                ? StopReason.of(Kind.REQUESTED, "The thread of " + what + " was interrupted.")
+                                : StopReason.unexpected(what, thrown));
+                return;
+            } catch (OutOfMemoryError e) {
+                // Try again. Otherwise the processor would run without this thread, and report no problem.
+            }
+        }
     }
 
     static Thread daemon(String name, Runnable task) {

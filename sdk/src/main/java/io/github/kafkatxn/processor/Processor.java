@@ -209,6 +209,19 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
 
     final void stop(StopReason why) {
         boolean first = reason.compareAndSet(null, why);
+        try {
+            logStop(why, first);
+        } finally {
+            // Logging can fail if the heap is full.
+            stop.request();
+            lanes.forEach(Lane::beginStop);
+            if (first) {
+                lanes.get(0).notifyListeners(listener -> listener.onStopping(why));
+            }
+        }
+    }
+
+    private void logStop(StopReason why, boolean first) {
         if (first) {
             if (why.isRequested()) {
                 LOG.info("{}: stopping. {}", settings.name, why.message());
@@ -228,11 +241,6 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
                     settings.name,
                     why.message(),
                     why.cause().orElse(null));
-        }
-        stop.request();
-        lanes.forEach(Lane::beginStop);
-        if (first) {
-            lanes.get(0).notifyListeners(listener -> listener.onStopping(why));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.producer;
 
+import io.github.kafkatxn.internal.client.FullHeap;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -115,7 +116,8 @@ final class DeadlineInterrupter implements AutoCloseable {
     private void watched() {
         synchronized (LOCK) {
             if (!running) {
-                Thread watchdog = new Thread(DeadlineInterrupter::watch, "kafka-txn-deadlines");
+                Runnable loop = DeadlineInterrupter::watch;
+                Thread watchdog = new Thread(() -> FullHeap.survive(loop), "kafka-txn-deadlines");
                 watchdog.setDaemon(true);
                 watchdog.start();
                 running = true;

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.producer;
 
+import io.github.kafkatxn.internal.client.FullHeap;
 import io.github.kafkatxn.internal.client.RecordParts;
 import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.internal.wire.Deadline;
@@ -76,6 +77,10 @@ final class PooledProducer extends Thread {
 
     @Override
     public void run() {
+        FullHeap.survive(this::commitUntilStopped);
+    }
+
+    private void commitUntilStopped() {
         while (!queue.isStopped()) {
             try {
                 connectAndCommit();
@@ -103,8 +108,11 @@ final class PooledProducer extends Thread {
         }
         if (error == null) {
             queue.connected(settings.transactionalId());
-            commitBatches();
-            queue.disconnected();
+            try {
+                commitBatches();
+            } finally {
+                queue.disconnected();
+            }
         } else {
             cannotConnect(error);
         }

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import io.github.kafkatxn.internal.client.FullHeap;
 import io.github.kafkatxn.internal.client.RecordParts;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.jdbc.OutboxTables.RelayRow;
@@ -88,7 +89,7 @@ final class OutboxRelay {
         this.settings = PositionGuard.addTo(settings);
         this.pollInterval = pollInterval;
         this.takeoverAfter = takeoverAfter;
-        this.thread = new Thread(this::run, "kafka-txn-outbox " + name);
+        this.thread = new Thread(() -> FullHeap.survive(this::run), "kafka-txn-outbox " + name);
     }
 
     void start() {
@@ -367,11 +368,12 @@ final class OutboxRelay {
     }
 
     private void failed(Throwable cause) {
-        if (closed.getCount() > 0 && !cause.toString().equals(String.valueOf(failure))) {
-            LOG.warn("{}: this relay cannot send the rows of {}, and tries again", name, tables.table(), cause);
-        }
+        Throwable before = failure;
         failures++;
         failure = cause;
+        if (closed.getCount() > 0 && !cause.toString().equals(String.valueOf(before))) {
+            LOG.warn("{}: this relay cannot send the rows of {}, and tries again", name, tables.table(), cause);
+        }
     }
 
     Optional<Throwable> failure() {
