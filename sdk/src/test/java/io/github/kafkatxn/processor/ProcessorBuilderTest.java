@@ -34,6 +34,7 @@ class ProcessorBuilderTest {
         String servers = "localhost:9092";
         return Stream.of(
                 Arguments.of(builder("localhost"), "host:port"),
+                Arguments.of(builder("localhost:99999"), "up to 65535"),
                 Arguments.of(builder(servers + ",other"), "host:port"),
                 Arguments.of(builder(servers).consumerProperty("auto.offset.reset", "lastest"), "earliest, latest"),
                 Arguments.of(builder(servers).consumerProperty("auto.offset.reset", "by_duration:1d"), "P1D"),

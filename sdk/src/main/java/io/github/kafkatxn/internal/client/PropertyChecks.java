@@ -75,8 +75,8 @@ public final class PropertyChecks {
                 : List.of(servers.toString().split(","));
         if (all.isEmpty()
                 || !all.stream().allMatch(server -> hasPort(server.toString().trim()))) {
-            throw new IllegalArgumentException(
-                    "bootstrap.servers=" + servers + " must be a list of host:port, such as localhost:9092");
+            throw new IllegalArgumentException("bootstrap.servers=" + servers
+                    + " must be a list of host:port, such as localhost:9092, with ports up to 65535");
         }
     }
 
