@@ -105,6 +105,12 @@ final class TransformWorker {
         thread = Thread.currentThread();
         try (inputSerdes;
                 outputSerdes) {
+            transformUntilLaneEnds();
+        }
+    }
+
+    private void transformUntilLaneEnds() throws InterruptedException {
+        try {
             for (List<BufferedRecord> records = transforms.take(); !records.isEmpty(); records = transforms.take()) {
                 transformAll(records);
             }

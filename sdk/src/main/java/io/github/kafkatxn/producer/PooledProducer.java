@@ -112,12 +112,13 @@ final class PooledProducer extends Thread {
                 commitBatches();
             } finally {
                 queue.disconnected();
+                replaceProducer();
             }
-        } else {
-            cannotConnect(error);
+            return;
         }
+        cannotConnect(error);
         replaceProducer();
-        if (error != null && error.action() == Action.STOP) {
+        if (error.action() == Action.STOP) {
             pauseWhileIdle();
         }
     }
@@ -194,12 +195,12 @@ final class PooledProducer extends Thread {
             try {
                 usable = commit(batch);
             } catch (Throwable e) {
+                batch.end(e);
                 LOG.error(
                         "{}: unexpected exception while sending a batch; the call of run() fails, and the pool "
                                 + "replaces this producer",
                         settings.transactionalId(),
                         e);
-                batch.end(e);
                 usable = false;
             }
         }

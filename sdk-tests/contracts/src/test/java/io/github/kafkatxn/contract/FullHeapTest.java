@@ -14,21 +14,30 @@ import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionPool;
 import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.result.BatchResult.Committed;
+import io.github.kafkatxn.result.BatchResult.NotCommitted;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.clients.producer.ProducerInterceptor;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.h2.jdbcx.JdbcDataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** The heap is full for a moment, so even the code that handles an {@link OutOfMemoryError} fails. */
+@Timeout(240)
 class FullHeapTest {
     @Test
     void theThreadsOfAPoolAndAnOutboxSurvive(@TempDir Path folder) throws Exception {
@@ -75,6 +84,78 @@ class FullHeapTest {
 
             eventually("the stop").dontCatchUncaughtExceptions().until(stopping::isDone);
             assertThat(stopping.join().kind()).isEqualTo(StopReason.Kind.UNEXPECTED);
+        }
+    }
+
+    /** The transform has filled the heap, so closing the serdes fails with the same error. */
+    @Test
+    @WithKafka
+    void theStopReasonNamesTheRecordEvenIfClosingASerdeFails(ReferenceCluster kafka) {
+        kafka.createTopics("in:1");
+        kafka.produce("in", null, "a");
+        OutOfMemoryError preallocated = new UnloggableError();
+        Topic<String, String> in = Topic.of(
+                "in",
+                Serdes::String,
+                () -> Serdes.serdeFrom(new StringSerializer(), new StringDeserializer() {
+                    @Override
+                    public void close() {
+                        throw preallocated;
+                    }
+                }));
+        try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "full")
+                .on(in, (record, outputs) -> {
+                    throw preallocated;
+                })
+                .build()) {
+            assertThat(processor.run().message()).contains("in-0 offset 0");
+        }
+    }
+
+    @Test
+    @WithKafka
+    void aPoolReportsAnErrorThatItCannotLog(ReferenceCluster kafka) {
+        kafka.createTopics("out:1");
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers(kafka.bootstrapServers())
+                .transactionalId("full")
+                .property("interceptor.classes", FailingInterceptor.class.getName())
+                .build();
+        try (var pool = TransactionPool.start(settings, 1, StringSerializer::new, StringSerializer::new)) {
+            assertThat(pool.run(Duration.ofSeconds(20), batch -> batch.send(new ProducerRecord<>("out", "key", "a"))))
+                    .isInstanceOfSatisfying(
+                            NotCommitted.class,
+                            failed -> assertThat(failed.error().description()).doesNotContain("deadline", "brokers"));
+
+            assertThat(pool.run(Duration.ofSeconds(60), batch -> batch.send(new ProducerRecord<>("out", "b"))))
+                    .isInstanceOf(Committed.class);
+        }
+    }
+
+    /** Fails for records with a key. */
+    public static final class FailingInterceptor implements ProducerInterceptor<byte[], byte[]> {
+        @Override
+        public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
+            if (record.key() == null) {
+                return record;
+            }
+            throw new UnloggableError();
+        }
+
+        @Override
+        public void configure(Map<String, ?> properties) {}
+
+        @Override
+        public void close() {}
+    }
+
+    /** The attempt to log the stack trace of this error throws it again. */
+    private static final class UnloggableError extends OutOfMemoryError {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public void printStackTrace(PrintStream log) {
+            throw this;
         }
     }
 
@@ -128,13 +209,17 @@ class FullHeapTest {
 
         private static void fillHeapFor(long nanos) {
             long end = System.nanoTime() + nanos;
-            for (int size = 1 << 18; System.nanoTime() - end < 0; ) {
+            int size = 1 << 18;
+            while (size > 1 || System.nanoTime() - end < 0) {
                 try {
                     Object[] more = new Object[size];
                     more[0] = garbage;
                     garbage = more;
                 } catch (OutOfMemoryError e) {
-                    size = Math.max(1, size / 8);
+                    if (size > 1) {
+                        size /= 8;
+                        end = System.nanoTime() + nanos;
+                    }
                 }
             }
             garbage = null;

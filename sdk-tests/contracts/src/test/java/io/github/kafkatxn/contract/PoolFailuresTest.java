@@ -57,7 +57,7 @@ class PoolFailuresTest extends ProducerContract {
     @Test
     void aBatchThatExhaustsTheHeapDoesNotBlameTheBrokers() {
         String out = topic("out");
-        var settings = defaults().property("interceptor.classes", FullHeap.class.getName());
+        var settings = defaults().property("interceptor.classes", OutOfMemoryInterceptor.class.getName());
         try (TransactionPool<String, String> pool = pool(settings, 1)) {
             assertThat(send(pool, LONG, out, "a"))
                     .isInstanceOfSatisfying(
@@ -69,7 +69,7 @@ class PoolFailuresTest extends ProducerContract {
     }
 
     /** Makes {@code KafkaProducer.send} throw, as a full heap would. */
-    public static final class FullHeap implements ProducerInterceptor<byte[], byte[]> {
+    public static final class OutOfMemoryInterceptor implements ProducerInterceptor<byte[], byte[]> {
         @Override
         public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
             throw new OutOfMemoryError("Java heap space");

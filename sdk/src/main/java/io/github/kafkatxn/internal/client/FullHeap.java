@@ -14,7 +14,7 @@ public final class FullHeap {
                 loop.run();
                 return;
             } catch (OutOfMemoryError e) {
-                // The JVM has run a full garbage collection before this error, so the next attempt needs no pause.
+                // If the heap is full, its garbage collections delay the next attempt.
             }
         }
     }
