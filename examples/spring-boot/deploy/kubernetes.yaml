@@ -27,6 +27,8 @@ spec:
               value: kafka:9092
             - name: MANAGEMENT_SERVER_ADDRESS
               value: 0.0.0.0
+            - name: JAVA_TOOL_OPTIONS
+              value: -XX:+ExitOnOutOfMemoryError
           ports:
             - name: http
               containerPort: 8080
