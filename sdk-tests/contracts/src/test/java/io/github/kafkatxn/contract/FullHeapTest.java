@@ -34,7 +34,6 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /** The heap is full for a moment, so even the code that handles an {@link OutOfMemoryError} fails. */
 @Timeout(240)
@@ -197,8 +196,7 @@ class FullHeapTest {
             // that report errors, which cannot be initialised again after an OutOfMemoryError.
             var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new);
             for (int i = 0; i < 4; i++) {
-                LoggerFactory.getLogger(Application.class)
-                        .warn("No broker", producer.init().error().orElseThrow().cause());
+                producer.init().error().orElseThrow().cause().printStackTrace(System.out);
             }
 
             fillHeapFor(Duration.ofSeconds(4).toNanos());
