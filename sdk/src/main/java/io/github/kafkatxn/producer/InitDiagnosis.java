@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class InitDiagnosis {
     private static final Duration LIMIT = Duration.ofSeconds(3);
     private static final Duration SHORT_CALL = Duration.ofSeconds(1);
+    private static final long SHORT_REQUEST_MILLIS = 100;
     private static final long LONGEST_BACKOFF_MILLIS = 1_000;
     private static final String MAX_TIMEOUT = "transaction.max.timeout.ms";
     private static final String REPLICATION = "transaction.state.log.replication.factor";
@@ -78,13 +79,23 @@ final class InitDiagnosis {
                     + " ms, which can be too short. Increase it; in a processor, increase"
                     + " transaction.timeout.ms instead. ";
         }
-        long backoff = Long.parseLong(String.valueOf(settings.properties().get(ProducerConfig.RETRY_BACKOFF_MS_CONFIG))
-                .trim());
+        long request = millis(settings, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG);
+        if (request < SHORT_REQUEST_MILLIS) {
+            text += "request.timeout.ms is only " + request
+                    + ", which can be too short. Increase it. If you have not set"
+                    + " it, increase transaction.timeout.ms or delivery.timeout.ms, from which it is derived. ";
+        }
+        long backoff = millis(settings, ProducerConfig.RETRY_BACKOFF_MS_CONFIG);
         if (backoff > LONGEST_BACKOFF_MILLIS) {
             text += "retry.backoff.ms=" + backoff + " delays init. Set this property to " + LONGEST_BACKOFF_MILLIS
                     + " or less. ";
         }
         return text;
+    }
+
+    private static long millis(ProducerSettings settings, String property) {
+        return Long.parseLong(
+                String.valueOf(settings.properties().get(property)).trim());
     }
 
     private static InitDiagnosis ask(ProducerSettings settings, Deadline call, boolean suspectsAddress) {
@@ -101,8 +112,8 @@ final class InitDiagnosis {
         } catch (KafkaException | OutOfMemoryError e) {
             return new InitDiagnosis(
                     Causes.withRoot(
-                                    "Could not ask the brokers at bootstrap.servers=" + servers + " why init failed: "
-                                            + e.getMessage(),
+                                    "The cause of this failure is unknown. The check of bootstrap.servers=" + servers
+                                            + " could not run: " + e.getMessage(),
                                     e)
                             + ".",
                     false);

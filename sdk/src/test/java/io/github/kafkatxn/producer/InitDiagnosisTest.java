@@ -36,4 +36,17 @@ class InitDiagnosisTest {
 
         assertThat(text.contains("retry.backoff.ms=" + millis)).as(text).isEqualTo(named);
     }
+
+    @ParameterizedTest
+    @CsvSource({"50, true", "5000, false"})
+    void onlyAVeryShortRequestTimeoutIsNamedAsACause(int transactionMillis, boolean named) {
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers("localhost:1")
+                .transactionalId("id")
+                .transactionTimeout(Duration.ofMillis(transactionMillis))
+                .build();
+
+        assertThat(InitDiagnosis.unsuitableSettings(settings).contains("request.timeout.ms is only"))
+                .isEqualTo(named);
+    }
 }
