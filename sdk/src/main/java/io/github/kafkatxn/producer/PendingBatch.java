@@ -135,10 +135,13 @@ final class PendingBatch {
         return producerSettings == null;
     }
 
-    /** A producer begins an attempt. */
+    /** A producer begins an attempt. An earlier failure of init can no longer be the cause of a timeout. */
     synchronized void startSending(ProducerSettings settings) {
         producerSettings = settings;
         sending = true;
+        if (lastFailure != null && lastFailure.operation() == Operation.INIT) {
+            lastFailure = null;
+        }
     }
 
     /** The client of a producer has accepted records, so it knows their topics. */
@@ -275,8 +278,8 @@ final class PendingBatch {
         }
         TxnError earlier = lastFailure;
         if (why instanceof OutOfMemoryError || (earlier != null && earlier.cause() instanceof OutOfMemoryError)) {
-            return "make the same call again; if this happens often, check the memory and thread limits of the process."
-                    + " If the heap is full, increase it, or decrease batch.size and buffer.memory.";
+            return "make the same call again. Restart the process soon, because Kafka's clients may no longer work."
+                    + " Check the memory and thread limits of the process. If the heap is full, increase -Xmx, or decrease batch.size and buffer.memory.";
         }
         return isMissingTopic(earlier)
                 ? "create the topic, or correct its name; then make the same call again."

@@ -183,6 +183,22 @@ class TransactionPoolTest {
     }
 
     @Test
+    void aBatchThatWasSentDoesNotNameAnEarlierFailureOfInit() {
+        TxnError earlier =
+                ErrorClassifier.classify(Operation.INIT, new OutOfMemoryError(), ErrorClassifier.Condition.NEW);
+        PendingBatch batch = new PendingBatch(List.of(), Deadline.in(Duration.ZERO), earlier);
+
+        batch.startSending(SETTINGS);
+
+        assertThat(batch.end(new TimeoutException("the deadline has passed")))
+                .isInstanceOfSatisfying(
+                        NotCommitted.class,
+                        not -> assertThat(not.error().message())
+                                .contains("Check that the brokers")
+                                .doesNotContain("memory"));
+    }
+
+    @Test
     void aBatchThatTimesOutAfterAnOutOfMemoryErrorDoesNotBlameTheBrokers() {
         TxnError earlier =
                 ErrorClassifier.classify(Operation.INIT, new OutOfMemoryError(), ErrorClassifier.Condition.NEW);
