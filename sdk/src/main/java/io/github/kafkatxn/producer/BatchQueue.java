@@ -66,7 +66,8 @@ final class BatchQueue {
 
     /** Adds a batch, and waits for its result until the deadline. */
     BatchResult commit(List<ProducerRecord<byte[], byte[]>> records, Deadline deadline) {
-        if (deadline.hasPassed()) {
+        // No producer may take the batch of a call that ends immediately, because its commit would be in doubt.
+        if (deadline.hasPassed() || Thread.currentThread().isInterrupted()) {
             return new PendingBatch(records, deadline, null)
                     .await(() -> "your code and the serializers filled the batch");
         }

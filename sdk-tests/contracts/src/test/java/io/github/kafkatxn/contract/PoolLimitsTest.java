@@ -140,6 +140,32 @@ class PoolLimitsTest extends ProducerContract {
         }
     }
 
+    /** A producer could otherwise begin the commit before the call notices the flag, and leave the batch in doubt. */
+    @Test
+    void aCallWithTheInterruptFlagSendsNothing() {
+        String out = topic("out");
+        try (TransactionPool<String, String> pool = pool(defaults(), 1)) {
+            assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
+            FaultRule sent = target.cluster()
+                    .faults()
+                    .on(ApiKey.PRODUCE)
+                    .topic(out)
+                    .everyTime()
+                    .observe();
+            Thread.currentThread().interrupt();
+            try {
+                for (int i = 0; i < 20_000; i++) {
+                    assertThat(send(pool, LONG, out, "b")).isInstanceOf(NotCommitted.class);
+                }
+            } finally {
+                Thread.interrupted();
+                sent.remove();
+            }
+
+            assertThat(sent.hits()).isZero();
+        }
+    }
+
     /** The call has 60 seconds, and the coordinator responds after three. */
     @Test
     void aSlowCommitIsNotInDoubtBeforeTheDeadlineOfTheCall() {
