@@ -193,6 +193,7 @@ final class BatchQueue {
             hasConnected = true;
             hadFailed = connectFailure != null;
             connectFailure = null;
+            all().forEach(PendingBatch::forgetInitFailure);
         }
         if (hadFailed) {
             LOG.info("{}: a producer of the pool is ready now", transactionalId);

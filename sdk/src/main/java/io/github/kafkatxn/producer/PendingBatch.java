@@ -135,10 +135,15 @@ final class PendingBatch {
         return producerSettings == null;
     }
 
-    /** A producer begins an attempt. An earlier failure of init can no longer be the cause of a timeout. */
+    /** A producer begins an attempt. */
     synchronized void startSending(ProducerSettings settings) {
         producerSettings = settings;
         sending = true;
+        forgetInitFailure();
+    }
+
+    /** A producer is ready, so an earlier failure of init can no longer be the cause of a timeout. */
+    synchronized void forgetInitFailure() {
         if (lastFailure != null && lastFailure.operation() == Operation.INIT) {
             lastFailure = null;
         }

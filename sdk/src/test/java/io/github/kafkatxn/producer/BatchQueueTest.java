@@ -3,6 +3,7 @@ package io.github.kafkatxn.producer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.result.BatchResult.NotCommitted;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
@@ -52,6 +53,23 @@ class BatchQueueTest {
         } finally {
             queue.stop();
         }
+    }
+
+    @Test
+    void aWaitingBatchNoLongerNamesAFailureOfInitWhenAProducerHasConnected() {
+        BatchQueue queue = new BatchQueue(2, "localhost:1");
+        PendingBatch batch = batch("orders");
+        queue.addAgain(batch);
+        queue.cannotConnect(
+                "pool", ErrorClassifier.classify(Operation.INIT, new TimeoutException("no broker"), Condition.NEW));
+
+        queue.connected("pool");
+
+        assertThat(batch.end(new TimeoutException("the deadline has passed")))
+                .isInstanceOfSatisfying(
+                        NotCommitted.class,
+                        not -> assertThat(not.error().description())
+                                .isEqualTo("The records are not committed: the deadline has passed."));
     }
 
     @Test
