@@ -309,8 +309,7 @@ public final class ClusterSettings {
             nodeCaps.keySet().forEach(node -> within("node in maxVersion", node, 0, nodes - 1));
             within("port of the last node", port + nodes - 1, 0, MAX_PORT);
             if (!passwords.isEmpty()) {
-                nodeProperties.putIfAbsent(
-                        "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+                nodeProperties.putIfAbsent("authorizer.class.name", NodeSettings.STANDARD_AUTHORIZER);
                 nodeProperties.merge(
                         "super.users",
                         superUsers.stream().map("User:"::concat).collect(Collectors.joining(";")),

@@ -140,7 +140,8 @@ public final class ReferenceCluster implements AutoCloseable {
     /**
      * Pauses a node, like a long garbage collection. The node reads no requests, sends no responses and runs no timers,
      * but its connections stay open and it remains the leader of its partitions. Methods that read from the nodes, such
-     * as {@link #records}, wait for a paused node, and fail after 10 seconds.
+     * as {@link #records}, wait for a paused node, and fail after 10 seconds. Does nothing if the node is already
+     * paused.
      *
      * @param id the id of the node
      */

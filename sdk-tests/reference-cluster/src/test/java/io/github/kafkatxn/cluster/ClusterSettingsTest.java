@@ -12,6 +12,7 @@ class ClusterSettingsTest {
     @ParameterizedTest
     @CsvSource({
         "log.message.timestamp.type, logappendtime, LogAppendTime",
+        "authorizer.class.name, com.example.Custom, StandardAuthorizer",
         "log.cleanup.policy, compacted, compact or delete",
         "transaction.abort.timed.out.transaction.cleanup.interval.ms, 0, 1 to 2147483647",
         "message.max.bytes, 2147483648, 0 to 2147483647"

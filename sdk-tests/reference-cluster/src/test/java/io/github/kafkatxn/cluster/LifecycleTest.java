@@ -79,6 +79,20 @@ class LifecycleTest {
     }
 
     @Test
+    void aNodeThatWasPausedTwiceCanBeResumed() {
+        try (ReferenceCluster cluster = start()) {
+            cluster.createTopics("orders:1");
+            int leader = cluster.leader(new TopicPartition("orders", 0));
+            cluster.pauseNode(leader);
+            cluster.pauseNode(leader);
+
+            cluster.resumeNode(leader);
+
+            assertThat(cluster.records("orders")).isEmpty();
+        }
+    }
+
+    @Test
     void restartedNodeKeepsItsPortAndItsLogs() throws Exception {
         try (ReferenceCluster cluster = start();
                 Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrapServers()))) {

@@ -11,6 +11,9 @@ import java.util.TreeSet;
  * tests faster, for example 5 instead of 50 partitions for internal topics.
  */
 public final class NodeSettings {
+    /** The only authorizer that the cluster implements. */
+    public static final String STANDARD_AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+
     /** The prefix of properties that contain the password of a user, as in the JAAS options of a broker. */
     public static final String USER_PREFIX = "user_";
 
@@ -95,6 +98,8 @@ public final class NodeSettings {
             requireOneOf(name, value, "true", "false");
         } else if (name.equals("log.message.timestamp.type")) {
             requireOneOf(name, value, "CreateTime", "LogAppendTime");
+        } else if (name.equals("authorizer.class.name") && !value.isEmpty()) {
+            requireOneOf(name, value, STANDARD_AUTHORIZER);
         } else if (name.equals("log.cleanup.policy")) {
             requireOneOf(name, value, "compact", "delete", "compact,delete", "delete,compact");
         } else if (!defaultValue.isEmpty() && Character.isDigit(defaultValue.charAt(0))) {

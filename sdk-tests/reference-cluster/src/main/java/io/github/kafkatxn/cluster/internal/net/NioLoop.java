@@ -95,6 +95,9 @@ final class NioLoop implements EventLoop, AutoCloseable {
 
     /** Blocks the thread until {@link #resume()}. Returns when the thread is blocked. */
     void pause() {
+        if (pause.getCount() > 0) {
+            return;
+        }
         CountDownLatch resumed = new CountDownLatch(1);
         CountDownLatch paused = new CountDownLatch(1);
         pause = resumed;
