@@ -205,8 +205,8 @@ final class BatchQueue {
     }
 
     /**
-     * Waiting batches keep this error as the reason for a missed deadline. If no producer is connected and the error is
-     * permanent or an {@link OutOfMemoryError}, they fail now.
+     * Waiting batches keep this error as the reason for a missed deadline, until a producer connects. If no producer is
+     * connected and the error is permanent or an {@link OutOfMemoryError}, they fail now.
      */
     void cannotConnect(String transactionalId, TxnError error) {
         boolean first;
