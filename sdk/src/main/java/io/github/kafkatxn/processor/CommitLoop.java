@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.PartitionInfo;
@@ -68,7 +69,7 @@ final class CommitLoop {
         try {
             if (!lane.isStopping() && connect()) {
                 lane.producerReady();
-                while (commits.awaitTurn(number) && replaceIfOutdated()) {
+                while (commits.awaitTurn(number) && replaceIfUnusable() && replaceIfOutdated()) {
                     runTransaction();
                 }
             }
@@ -76,6 +77,25 @@ final class CommitLoop {
             // The lane may have closed the previous producer while this thread created a new one.
             close(CLOSE_TIMEOUT);
         }
+    }
+
+    /**
+     * Replaces a producer that cannot begin a transaction. With transaction version 1, this happens after a lost
+     * connection, possibly long ago. The brokers may work, so a lane that stops also makes one attempt.
+     *
+     * @return false if the lane stops, and the new producer could not connect
+     */
+    private boolean replaceIfUnusable() throws InterruptedException {
+        TxnError refusal = producer.init().error().orElse(null);
+        if (refusal == null || replaceProducer(refusal, commits::isClosed)) {
+            return true;
+        }
+        if (commits.closeAfterFailure(false)) {
+            LOG.warn(
+                    "{}: a new producer could not connect during the stop. Another instance or the next start processes the records that are not committed",
+                    lane);
+        }
+        return false;
     }
 
     /**
@@ -249,7 +269,7 @@ final class CommitLoop {
         if (handedOver && reason.inDoubt()) {
             // The next transaction must not commit before the outcome of this one is known.
             Optional<Boolean> wasCommitted =
-                    replaceProducer(reason) ? lane.input().wasCommitted(batch) : Optional.empty();
+                    replaceProducer(reason, lane::isStopping) ? lane.input().wasCommitted(batch) : Optional.empty();
             if (wasCommitted.isEmpty()) {
                 commits.close();
             } else if (wasCommitted.get()) {
@@ -286,7 +306,7 @@ final class CommitLoop {
         commits.notCommitted(handedOver, pause);
         // A rejected record is now the next one to send, so a worker may take it even if the memory is full.
         lane.transforms.wakeWorkers();
-        if (!usable && !replaceProducer(reason)) {
+        if (!usable && !replaceProducer(reason, lane::isStopping)) {
             commits.close();
         }
     }
@@ -334,11 +354,16 @@ final class CommitLoop {
                 Condition.USABLE);
     }
 
-    /** Replaces the producer by a new one with the same transactional id. Returns false if the lane stops. */
-    private boolean replaceProducer(TxnError reason) throws InterruptedException {
+    /**
+     * Replaces the producer by a new one with the same transactional id.
+     *
+     * @param tooLate whether the new producer must not connect any more
+     * @return whether it has connected; false only if the lane stops
+     */
+    private boolean replaceProducer(TxnError reason, BooleanSupplier tooLate) throws InterruptedException {
         close(CLOSE_TIMEOUT);
         producer = create();
-        boolean connected = !lane.isStopping() && connect();
+        boolean connected = !tooLate.getAsBoolean() && connect();
         if (connected) {
             lane.notifyListeners(listener -> listener.onProducerRecreated(
                     lane.number, timeouts.settings().transactionalId(), reason));

@@ -472,6 +472,10 @@ final class CommitQueue {
         return wasOpen;
     }
 
+    synchronized boolean isClosed() {
+        return closed;
+    }
+
     /** Ends the loops of both producers. Records that are not committed yet stay uncommitted. */
     synchronized void close() {
         closed = true;

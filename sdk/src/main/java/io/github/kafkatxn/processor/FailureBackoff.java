@@ -6,7 +6,6 @@ import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
-import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
@@ -145,8 +144,8 @@ final class FailureBackoff {
      */
     Duration beforeResend(TransactionContents batch, TxnError reason) {
         // In a consumer group, the offsets have shown an abort, unless the lane stops or has lost the partitions.
-        boolean unknown =
-                reason.inDoubt() && (lane.settings.shareGroup || batch.hasLostAllPartitions() || lane.isStopping());
+        boolean lost = batch.hasLostAllPartitions();
+        boolean unknown = reason.inDoubt() && (lane.settings.shareGroup || lost || lane.isStopping());
         TxnError error =
                 unknown ? reason : ErrorBuilder.from(reason).inDoubt(false).build();
         Duration pause = backoffAfter(error);
@@ -155,40 +154,27 @@ final class FailureBackoff {
             lane.commits.close();
         }
         if (!lane.stop.isRequested()) {
-            warnAboutResend(batch, error, pause);
+            String next;
+            if (lane.settings.shareGroup && (lost || (unknown && lane.guarantee() == Guarantee.EXACTLY_ONCE))) {
+                next = "the group can deliver its records again";
+            } else if (lost) {
+                next = "the next owners of its partitions continue at the committed offsets";
+            } else {
+                next = (batch.records.isEmpty() || batch.batchOutputsDiscarded ? "trying" : "sending its outputs")
+                        + " again in " + pause.toMillis() + " ms";
+            }
+            LOG.warn(
+                    "{}: a transaction with {}{} {}. Reason: {}",
+                    lane,
+                    batch.records.isEmpty()
+                            ? "only offsets"
+                            : batch.records.size() + " input record" + (batch.records.size() == 1 ? "" : "s"),
+                    batch.topics.isEmpty() ? "" : " and outputs for " + batch.topics,
+                    (unknown ? "may have been committed; " : "was not committed; ") + next,
+                    error.description());
         }
         lane.notifyListeners(listener -> listener.onTransactionRetry(lane.number, error, batch.records.size()));
         return pause;
-    }
-
-    private void warnAboutResend(TransactionContents batch, TxnError error, Duration pause) {
-        if (error.operation() == Operation.BEGIN) {
-            LOG.warn(
-                    "{}: could not begin a transaction; trying again with a new producer. Reason: {}",
-                    lane,
-                    error.description());
-            return;
-        }
-        boolean lost = batch.hasLostAllPartitions();
-        boolean unknown = error.inDoubt();
-        String next;
-        if (lane.settings.shareGroup && (lost || (unknown && lane.guarantee() == Guarantee.EXACTLY_ONCE))) {
-            next = "the group can deliver its records again";
-        } else if (lost) {
-            next = "the next owners of its partitions continue at the committed offsets";
-        } else {
-            next = (batch.records.isEmpty() || batch.batchOutputsDiscarded ? "trying" : "sending its outputs")
-                    + " again in " + pause.toMillis() + " ms";
-        }
-        LOG.warn(
-                "{}: a transaction with {}{} {}. Reason: {}",
-                lane,
-                batch.records.isEmpty()
-                        ? "only offsets"
-                        : batch.records.size() + " input record" + (batch.records.size() == 1 ? "" : "s"),
-                batch.topics.isEmpty() ? "" : " and outputs for " + batch.topics,
-                (unknown ? "may have been committed; " : "was not committed; ") + next,
-                error.description());
     }
 
     /** {@return how long to wait before the next attempt; longer after each failure in a row} */

@@ -158,7 +158,7 @@ public interface ProcessorListener {
      *
      * @param lane number of the lane
      * @param error the reason
-     * @param records how many input records it had; 0 if it had only offsets, or if it could not begin
+     * @param records how many input records it had
      */
     default void onTransactionRetry(int lane, TxnError error, int records) {}
 

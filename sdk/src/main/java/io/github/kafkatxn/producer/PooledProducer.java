@@ -193,7 +193,8 @@ final class PooledProducer extends Thread {
                 return;
             }
             try {
-                usable = commit(batch);
+                // With transaction version 1, a lost connection makes the producer unusable even after a commit.
+                usable = commit(batch) && producer.init().isSuccess();
             } catch (Throwable e) {
                 batch.end(e);
                 LOG.error(

@@ -2,26 +2,38 @@ package io.github.kafkatxn.contract;
 
 import static io.github.kafkatxn.contract.Calls.createProducer;
 import static io.github.kafkatxn.contract.Calls.failure;
+import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
-import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.jdbc.Database;
+import io.github.kafkatxn.jdbc.Outbox;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.Topic;
+import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
+import io.github.kafkatxn.producer.TransactionPool;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.TxnResult;
-import java.util.List;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A commit request is slow, so the client closes the connection and sends the request again. The coordinator handles
@@ -29,6 +41,8 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(180)
 class LateCommitTest {
+    private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
+    private static final Topic<String, String> OUT = Topic.of("out", Serdes::String, Serdes::String);
 
     /** The next transaction of this producer would have the same epoch, so the action is RECREATE. */
     @Test
@@ -43,31 +57,95 @@ class LateCommitTest {
         assertNextTransactionIsComplete(cluster, Optional.empty());
     }
 
-    @Test
+    /** The two producers of a lane take turns. So the new producer is needed during the stop, or before it. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
     @WithKafka(transactionVersion = 1)
-    void aProcessorThatNeedsANewProducerDoesNotReportAFailedCommit(ReferenceCluster cluster) {
+    void aProcessorReplacesItsProducerWithoutAFailure(int transactionsBeforeStop, ReferenceCluster cluster) {
         cluster.createTopics("in:1", "out:1");
         cluster.faults().on(ApiKey.END_TXN).closeAfterHandling();
-        Topic<String, String> out = Topic.of("out", Serdes::String, Serdes::String);
-        try (CapturedLog log = new CapturedLog();
-                Processor processor = ExactlyOnceProcessor.builder(cluster.bootstrapServers(), "late-commit")
-                        .on(
-                                Topic.of("in", Serdes::String, Serdes::String),
-                                (record, outputs) -> outputs.send(out, null, record.value()))
-                        .build()) {
-            processor.start();
-            // The two producers of the lane take turns, so one of these transactions needs a new producer.
-            for (String value : List.of("a", "b", "c")) {
-                cluster.produce("in", null, value);
-                cluster.awaitLagZero("late-commit", "in");
+        CompletableFuture<Boolean> lastStarted = new CompletableFuture<>();
+        CompletableFuture<Boolean> stopping = new CompletableFuture<>();
+        try (CapturedLog log = new CapturedLog()) {
+            try (Processor processor = ExactlyOnceProcessor.builder(cluster.bootstrapServers(), "late-commit")
+                    .on(IN, (record, outputs) -> {
+                        if (record.value().equals("last")) {
+                            lastStarted.complete(true);
+                            stopping.get();
+                        }
+                        outputs.send(OUT, null, record.value());
+                    })
+                    .build()) {
+                processor.start();
+                for (int i = 0; i < transactionsBeforeStop; i++) {
+                    cluster.produce("in", null, "earlier");
+                    cluster.awaitLagZero("late-commit", "in");
+                }
+                cluster.produce("in", null, "last");
+                assertThat(lastStarted).succeedsWithin(Duration.ofMinutes(1));
+
+                processor.stop();
+                stopping.complete(true);
             }
 
-            assertThat(log.lines("begin refused"))
-                    .singleElement()
-                    .asString()
-                    .contains("could not begin a transaction; trying again with a new producer");
-            assertThat(cluster.records("out")).extracting(TopicRecord::value).containsExactly("a", "b", "c");
+            assertThat(log.lines("refused")).isEmpty();
+            awaitOutputs(cluster, transactionsBeforeStop + 1);
         }
+    }
+
+    @Test
+    @WithKafka(transactionVersion = 1)
+    void aPoolReplacesItsProducerBeforeTheNextCall(ReferenceCluster cluster) {
+        cluster.createTopics("out:1");
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers(cluster.bootstrapServers())
+                .transactionalId("late-commit")
+                .build();
+        try (TransactionPool<String, String> pool =
+                TransactionPool.start(settings, 1, StringSerializer::new, StringSerializer::new)) {
+            Runnable call = () -> assertThat(
+                            pool.run(Duration.ofMinutes(1), batch -> batch.send(new ProducerRecord<>("out", "a"))))
+                    .isInstanceOf(BatchResult.Committed.class);
+            call.run();
+            FaultRule init = cluster.faults().on(ApiKey.INIT_PRODUCER_ID).observe();
+            cluster.faults().on(ApiKey.END_TXN).closeAfterHandling();
+
+            call.run();
+
+            init.awaitHit();
+        }
+    }
+
+    @Test
+    @WithKafka(transactionVersion = 1)
+    void anOutboxReplacesItsProducerEvenDuringTheClose(ReferenceCluster cluster) throws SQLException {
+        cluster.createTopics("out:1");
+        cluster.faults().on(ApiKey.END_TXN).closeAfterHandling();
+        JdbcDataSource h2 = new JdbcDataSource();
+        h2.setURL("jdbc:h2:mem:late-commit");
+        Database database = Database.of(h2);
+        try (CapturedLog log = new CapturedLog();
+                Connection connection = h2.getConnection()) {
+            database.createTables();
+            connection.setAutoCommit(false);
+            try (Outbox outbox = Outbox.builder(database, cluster.bootstrapServers(), "late-commit")
+                    .start()) {
+                outbox.send(connection, OUT, null, "a");
+                connection.commit();
+                awaitOutputs(cluster, 1);
+
+                outbox.send(connection, OUT, null, "b");
+                connection.commit();
+            }
+
+            assertThat(log.lines("refused")).isEmpty();
+            awaitOutputs(cluster, 2);
+        }
+    }
+
+    private static void awaitOutputs(ReferenceCluster cluster, int count) {
+        eventually("the outputs")
+                .untilAsserted(() -> assertThat(cluster.records("out")).hasSize(count));
     }
 
     private static void assertNextTransactionIsComplete(ReferenceCluster cluster, Optional<Action> action) {

@@ -109,8 +109,8 @@ final class OutboxRelay {
     private void relayUntilFailureOrClose() {
         try {
             RelayRow row = awaitTakeover();
-            if (row != null) {
-                relay(row);
+            while (row != null && relay(row)) {
+                row = awaitTakeover();
             }
         } catch (ReplacedException e) {
             failed(new KafkaException("This relay is no longer the active one. Another instance has taken over,"
@@ -178,8 +178,9 @@ final class OutboxRelay {
         return (row.free() || System.nanoTime() - changed > limit.toNanos()) && tables.takeOver(row);
     }
 
+    /** {@return whether the relay needs a new producer; false if the outbox is closed} */
     @SuppressWarnings("try") // The resource "ownership" exists only to call release().
-    private void relay(RelayRow row) throws Exception {
+    private boolean relay(RelayRow row) throws Exception {
         try (AutoCloseable ownership = tables::release;
                 var created = TransactionalProducer.create(
                         settings.toBuilder()
@@ -196,7 +197,7 @@ final class OutboxRelay {
             if (previous != null) {
                 tables.endBatch(previous, positions.contains(previous, end, () -> closeTimeoutFailure != null));
             }
-            sendUntilClosed(created, end);
+            return sendUntilClosed(created, end);
         }
     }
 
@@ -211,8 +212,11 @@ final class OutboxRelay {
 
     /**
      * Starts with one row, and doubles the batch size. So if Kafka rejects a row, the retries send all earlier rows.
+     *
+     * @return true if it ends early, because the producer cannot begin a transaction. With transaction version 1, this
+     *     happens after a lost connection
      */
-    private void sendUntilClosed(TransactionalProducer<byte[], byte[]> active, long end) throws Exception {
+    private boolean sendUntilClosed(TransactionalProducer<byte[], byte[]> active, long end) throws Exception {
         long offset = end;
         long lowestNext = end;
         int limit = 1;
@@ -222,6 +226,10 @@ final class OutboxRelay {
         while (true) {
             records = tables.oldest(limit);
             if (!records.isEmpty()) {
+                if (!active.init().isSuccess()) {
+                    requireNoCloseTimeout();
+                    return true;
+                }
                 OutboxBatch batch = tables.beginBatch(records.keySet(), offset);
                 sending = records;
                 try {
@@ -256,7 +264,7 @@ final class OutboxRelay {
                             name,
                             tables.table());
                 }
-                return;
+                return false;
             }
             closing = isClosedWithin(records.isEmpty() ? pollInterval : Duration.ZERO);
         }
