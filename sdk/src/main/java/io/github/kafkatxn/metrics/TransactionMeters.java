@@ -106,7 +106,10 @@ final class TransactionMeters {
                 "kafka.txn.transaction.retries",
                 "transactions",
                 "Transactions that were not committed and are sent again");
-        recreatedProducers = meters.counter("kafka.txn.producers.recreated", "producers", "Replaced producers");
+        recreatedProducers = meters.counter(
+                "kafka.txn.producers.recreated",
+                "producers",
+                "Producers replaced after a failure or a lost connection");
         positionResets = meters.counter(
                 "kafka.txn.position.resets", "partitions", "Positions that no longer existed in the log");
         possibleDuplicates = meters.counter(

@@ -16,6 +16,7 @@ import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -41,6 +42,9 @@ final class CommitLoop {
 
     /** For closing a producer that has nothing to finish. */
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
+
+    private static final String CANNOT_BEGIN =
+            "The producer cannot begin another transaction. With transaction version 1, this happens after a lost connection.";
 
     private final Lane lane;
     private final int number;
@@ -81,13 +85,27 @@ final class CommitLoop {
 
     /**
      * Replaces a producer that cannot begin a transaction. With transaction version 1, this happens after a lost
-     * connection, possibly long ago. The brokers may work, so a lane that stops also makes one attempt.
+     * connection, possibly long ago. The brokers may be available again, so the lane tries once to connect even during
+     * a stop.
      *
      * @return false if the lane stops, and the new producer could not connect
      */
-    private boolean replaceIfUnusable() throws InterruptedException {
+    private synchronized boolean replaceIfUnusable() throws InterruptedException {
         TxnError refusal = producer.init().error().orElse(null);
-        if (refusal == null || replaceProducer(refusal, commits::isClosed)) {
+        if (refusal == null) {
+            return true;
+        }
+        TxnError reason = new TxnError(
+                Operation.BEGIN,
+                refusal.category(),
+                refusal.action(),
+                new IllegalStateException(CANNOT_BEGIN),
+                Map.of(),
+                false,
+                false,
+                CANNOT_BEGIN,
+                "nothing; the lane has replaced the producer.");
+        if (replaceProducer(reason, commits::isClosed)) {
             return true;
         }
         if (commits.closeAfterFailure(false)) {
@@ -357,13 +375,13 @@ final class CommitLoop {
     /**
      * Replaces the producer by a new one with the same transactional id.
      *
-     * @param tooLate whether the new producer must not connect any more
+     * @param skipConnect whether the new producer must not connect any more
      * @return whether it has connected; false only if the lane stops
      */
-    private boolean replaceProducer(TxnError reason, BooleanSupplier tooLate) throws InterruptedException {
+    private boolean replaceProducer(TxnError reason, BooleanSupplier skipConnect) throws InterruptedException {
         close(CLOSE_TIMEOUT);
         producer = create();
-        boolean connected = !tooLate.getAsBoolean() && connect();
+        boolean connected = !skipConnect.getAsBoolean() && connect();
         if (connected) {
             lane.notifyListeners(listener -> listener.onProducerRecreated(
                     lane.number, timeouts.settings().transactionalId(), reason));
@@ -434,7 +452,7 @@ final class CommitLoop {
                 : producer().partitionsFor(topic);
     }
 
-    /** Waits while {@link #replaceIfOutdated} replaces the producer, because that must not look like an outage. */
+    /** Waits while the producer is replaced between two transactions, because that must not look like an outage. */
     private synchronized TransactionalProducer<byte[], byte[]> producer() {
         return producer;
     }

@@ -163,7 +163,7 @@ public interface ProcessorListener {
     default void onTransactionRetry(int lane, TxnError error, int records) {}
 
     /**
-     * After a failure, a lane has replaced a producer by a new one with the same transactional id.
+     * After a failure or a lost connection, a lane has replaced a producer by a new one with the same transactional id.
      *
      * @param lane number of the lane
      * @param transactionalId the id

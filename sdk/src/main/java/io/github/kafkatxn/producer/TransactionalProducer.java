@@ -101,8 +101,8 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
     /**
      * Connects and initialises the transactional id. The coordinator fences every older producer with this id and ends
      * its open transaction. Waits at most the {@linkplain ProducerSettings#callTimeout() call timeout}. May be repeated
-     * after {@code RETRY_CALL}. After a success, further calls return immediately, and succeed if the producer can
-     * begin a transaction.
+     * after {@code RETRY_CALL}. After a success, further calls send no request and only check the state of this
+     * producer. So they do not detect that another producer has fenced it.
      *
      * <p>If a broker answers with {@code UNKNOWN_SERVER_ERROR}, this call tries again with a new client, since that
      * error is often temporary. It stops at the call timeout, or after the maximum number of attempts of

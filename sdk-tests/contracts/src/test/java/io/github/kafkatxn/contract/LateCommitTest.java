@@ -24,8 +24,10 @@ import io.github.kafkatxn.result.TxnResult;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -93,6 +95,72 @@ class LateCommitTest {
         }
     }
 
+    /** An output with a partition needs the metadata of a producer. */
+    @Test
+    @WithKafka(transactionVersion = 1)
+    void aTransformWaitsWhileItsLaneReplacesAProducer(ReferenceCluster cluster) {
+        cluster.createTopics("in:1", "other:1", "out:1");
+        CompletableFuture<Thread> worker = new CompletableFuture<>();
+        CompletableFuture<Boolean> replacing = new CompletableFuture<>();
+        CompletableFuture<Boolean> sent = new CompletableFuture<>();
+        OnNewClient.action = () -> {
+            if (worker.isDone() && replacing.complete(true)) {
+                eventually("the send")
+                        .until(() -> sent.isDone() || worker.join().getState() == Thread.State.BLOCKED);
+            }
+        };
+        try (Processor processor = ExactlyOnceProcessor.builder(cluster.bootstrapServers(), "late-commit")
+                .instance("name")
+                .parallelism(2)
+                .producerProperty("interceptor.classes", OnNewClient.class.getName())
+                .on(IN, (record, outputs) -> {
+                    worker.complete(Thread.currentThread());
+                    replacing.get();
+                    try {
+                        outputs.send(OUT, new ProducerRecord<>("out", 0, null, "output"));
+                        sent.complete(true);
+                    } finally {
+                        sent.complete(false);
+                    }
+                })
+                .on(Topic.of("other", Serdes::String, Serdes::String), (record, outputs) -> {})
+                .build()) {
+            cluster.produce("in", null, "waits");
+            processor.start();
+            assertThat(worker).succeedsWithin(Duration.ofMinutes(1));
+
+            // The lane asks only the first of its two producers for metadata.
+            cluster.faults()
+                    .on(ApiKey.END_TXN)
+                    .transactionalId("late-commit/name/0/0")
+                    .closeAfterHandling();
+            eventually("the new producer").until(() -> {
+                cluster.produce("other", null, "starts a transaction");
+                return replacing.isDone();
+            });
+
+            assertThat(sent).succeedsWithin(Duration.ofMinutes(1)).isEqualTo(true);
+        }
+    }
+
+    /** Runs an action while a client is being created. */
+    public static final class OnNewClient implements ProducerInterceptor<byte[], byte[]> {
+        private static volatile Runnable action = () -> {};
+
+        @Override
+        public void configure(Map<String, ?> properties) {
+            action.run();
+        }
+
+        @Override
+        public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
+            return record;
+        }
+
+        @Override
+        public void close() {}
+    }
+
     @Test
     @WithKafka(transactionVersion = 1)
     void aPoolReplacesItsProducerBeforeTheNextCall(ReferenceCluster cluster) {
@@ -140,6 +208,37 @@ class LateCommitTest {
 
             assertThat(log.lines("refused")).isEmpty();
             awaitOutputs(cluster, 2);
+        }
+    }
+
+    @Test
+    @WithKafka(transactionVersion = 1)
+    void theCloseOfAnOutboxEndsAlthoughEachTransactionNeedsANewProducer(ReferenceCluster cluster) throws SQLException {
+        int rows = 300;
+        cluster.createTopics("out:1");
+        for (int row = 0; row < rows; row++) {
+            // A rule counts only the calls that no earlier rule has hit, so each repeated commit succeeds.
+            cluster.faults().on(ApiKey.END_TXN).onCall(row + 1).closeAfterHandling();
+        }
+        JdbcDataSource h2 = new JdbcDataSource();
+        h2.setURL("jdbc:h2:mem:late-commits");
+        Database database = Database.of(h2);
+        try (CapturedLog log = new CapturedLog();
+                Connection connection = h2.getConnection()) {
+            database.createTables();
+            connection.setAutoCommit(false);
+            try (Outbox outbox = Outbox.builder(database, cluster.bootstrapServers(), "late-commit")
+                    .start()) {
+                for (int row = 0; row < rows; row++) {
+                    outbox.send(connection, OUT, null, "a");
+                }
+                connection.commit();
+            }
+
+            cluster.faults().clear();
+
+            assertThat(log.lines("still has rows")).hasSize(1);
+            assertThat(log.lines("not finished in time")).isEmpty();
         }
     }
 

@@ -178,7 +178,7 @@ final class OutboxRelay {
         return (row.free() || System.nanoTime() - changed > limit.toNanos()) && tables.takeOver(row);
     }
 
-    /** {@return whether the relay needs a new producer; false if the outbox is closed} */
+    /** {@return true if the relay needs a new producer; false if it has finished after {@link #close}} */
     @SuppressWarnings("try") // The resource "ownership" exists only to call release().
     private boolean relay(RelayRow row) throws Exception {
         try (AutoCloseable ownership = tables::release;
@@ -213,8 +213,8 @@ final class OutboxRelay {
     /**
      * Starts with one row, and doubles the batch size. So if Kafka rejects a row, the retries send all earlier rows.
      *
-     * @return true if it ends early, because the producer cannot begin a transaction. With transaction version 1, this
-     *     happens after a lost connection
+     * @return true if this method ends early, because the producer cannot begin a transaction. With transaction version
+     *     1, this happens after a lost connection
      */
     private boolean sendUntilClosed(TransactionalProducer<byte[], byte[]> active, long end) throws Exception {
         long offset = end;
@@ -222,10 +222,11 @@ final class OutboxRelay {
         int limit = 1;
         long lastHeartbeat = System.nanoTime();
         SortedMap<Long, ProducerRecord<byte[], byte[]>> records;
-        boolean closing = false;
+        boolean closing = closed.getCount() == 0;
         while (true) {
             records = tables.oldest(limit);
             if (!records.isEmpty()) {
+                // A repeated init sends no request. It only checks the state of the producer.
                 if (!active.init().isSuccess()) {
                     requireNoCloseTimeout();
                     return true;
