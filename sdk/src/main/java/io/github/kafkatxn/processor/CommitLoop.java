@@ -18,6 +18,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.producer.ProducerConfig;
@@ -54,6 +56,10 @@ final class CommitLoop {
     private volatile TransactionalProducer<byte[], byte[]> producer;
     private final AtomicReference<@Nullable TransactionalProducer<?, ?>> lastClosed = new AtomicReference<>();
     private volatile boolean connecting;
+
+    /** Above zero from the start of a planned replacement until the first init of the new producer has returned. */
+    private volatile CountDownLatch replacement = new CountDownLatch(0);
+
     private final FencingCounter fencings;
     private int batchSize;
     private int partitionChanges;
@@ -78,6 +84,7 @@ final class CommitLoop {
                 }
             }
         } finally {
+            replacement.countDown();
             // The lane may have closed the previous producer while this thread created a new one.
             close(CLOSE_TIMEOUT);
         }
@@ -90,7 +97,7 @@ final class CommitLoop {
      *
      * @return false if the lane stops, and the new producer could not connect
      */
-    private synchronized boolean replaceIfUnusable() throws InterruptedException {
+    private boolean replaceIfUnusable() throws InterruptedException {
         TxnError refusal = producer.init().error().orElse(null);
         if (refusal == null) {
             return true;
@@ -105,6 +112,7 @@ final class CommitLoop {
                 false,
                 CANNOT_BEGIN,
                 "nothing; the lane has replaced the producer.");
+        replacement = new CountDownLatch(1);
         if (replaceProducer(reason, commits::isClosed)) {
             return true;
         }
@@ -127,13 +135,14 @@ final class CommitLoop {
      *
      * @return false if the lane stops, and the new producer could not connect
      */
-    private synchronized boolean replaceIfOutdated() throws InterruptedException {
+    private boolean replaceIfOutdated() throws InterruptedException {
         int fitting = lane.settings.batchSize(lane.outputTopics.partitionCount());
         int changes = lane.outputTopics.partitionChanges();
         boolean fastAgain = timeouts.restoreIfFast();
         if ((fitting < batchSize || changes != partitionChanges || fastAgain) && !lane.isStopping()) {
             batchSize = Math.min(batchSize, fitting);
             partitionChanges = changes;
+            replacement = new CountDownLatch(1);
             close(CLOSE_TIMEOUT);
             producer = create();
             if (!connect()) {
@@ -397,6 +406,7 @@ final class CommitLoop {
         connecting = true;
         do {
             TxnError error = producer.init().error().map(this::withAdvice).orElse(null);
+            replacement.countDown();
             if (error == null) {
                 connecting = false;
                 lane.clientCreated(
@@ -445,15 +455,24 @@ final class CommitLoop {
 
     /** Asks the producer, and its successor if the producer was replaced meanwhile. Any thread may call this. */
     TxnResult<List<PartitionInfo>> partitionsFor(String topic) {
+        CountDownLatch lastReplacement = replacement;
         TransactionalProducer<byte[], byte[]> asked = producer();
         TxnResult<List<PartitionInfo>> partitions = asked.partitionsFor(topic);
-        return partitions.isSuccess() || asked == producer()
+        return partitions.isSuccess() || (asked == producer && lastReplacement == replacement)
                 ? partitions
                 : producer().partitionsFor(topic);
     }
 
-    /** Waits while the producer is replaced between two transactions, because that must not look like an outage. */
-    private synchronized TransactionalProducer<byte[], byte[]> producer() {
+    /**
+     * Waits for a planned replacement, because that must not look like an outage. The wait is limited, because the
+     * transform may hold locks.
+     */
+    private TransactionalProducer<byte[], byte[]> producer() {
+        try {
+            replacement.await(producer.settings().callTimeout().toNanos(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
         return producer;
     }
 

@@ -167,7 +167,7 @@ public interface ProcessorListener {
      *
      * @param lane number of the lane
      * @param transactionalId the id
-     * @param error why
+     * @param error the reason for the replacement
      */
     default void onProducerRecreated(int lane, String transactionalId, TxnError error) {}
 

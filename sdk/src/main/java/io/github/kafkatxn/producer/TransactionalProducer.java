@@ -101,17 +101,18 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
     /**
      * Connects and initialises the transactional id. The coordinator fences every older producer with this id and ends
      * its open transaction. Waits at most the {@linkplain ProducerSettings#callTimeout() call timeout}. May be repeated
-     * after {@code RETRY_CALL}. After a success, further calls send no request and only check the state of this
-     * producer. So they do not detect that another producer has fenced it.
+     * after {@code RETRY_CALL}. After a success, further calls send no request. They succeed only if this producer can
+     * begin a transaction now, so they fail while a transaction is open. They do not detect that another producer has
+     * fenced this one.
      *
      * <p>If a broker answers with {@code UNKNOWN_SERVER_ERROR}, this call tries again with a new client, since that
      * error is often temporary. It stops at the call timeout, or after the maximum number of attempts of
      * {@link ProducerSettings.Builder#retry}.
      *
-     * @return this producer, ready for {@link #beginTransaction()}. {@code RETRY_CALL} if no answer came in time, or
-     *     after a retriable exception. {@code RECREATE} if another producer with the same transactional id has fenced
-     *     this one, or after a temporary error of a broker. {@code STOP} after every other failure, because a new
-     *     producer would fail in the same way
+     * @return this producer, ready for {@link #beginTransaction()}. Before the first success: {@code RETRY_CALL} if no
+     *     answer came in time, or after a retriable exception. {@code RECREATE} if another producer with the same
+     *     transactional id has fenced this one, or after a temporary error of a broker. {@code STOP} after every other
+     *     failure, because a new producer would fail in the same way
      */
     public TxnResult<TransactionalProducer<K, V>> init() {
         if (closed) {

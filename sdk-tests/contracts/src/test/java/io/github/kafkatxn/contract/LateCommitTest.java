@@ -13,6 +13,7 @@ import io.github.kafkatxn.jdbc.Database;
 import io.github.kafkatxn.jdbc.Outbox;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
@@ -20,6 +21,7 @@ import io.github.kafkatxn.producer.TransactionPool;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
+import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnResult;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -44,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(180)
 class LateCommitTest {
     private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
+    private static final Topic<String, String> OTHER = Topic.of("other", Serdes::String, Serdes::String);
     private static final Topic<String, String> OUT = Topic.of("out", Serdes::String, Serdes::String);
 
     /** The next transaction of this producer would have the same epoch, so the action is RECREATE. */
@@ -106,7 +109,7 @@ class LateCommitTest {
         OnNewClient.action = () -> {
             if (worker.isDone() && replacing.complete(true)) {
                 eventually("the send")
-                        .until(() -> sent.isDone() || worker.join().getState() == Thread.State.BLOCKED);
+                        .until(() -> sent.isDone() || worker.join().getState() == Thread.State.TIMED_WAITING);
             }
         };
         try (Processor processor = ExactlyOnceProcessor.builder(cluster.bootstrapServers(), "late-commit")
@@ -123,24 +126,67 @@ class LateCommitTest {
                         sent.complete(false);
                     }
                 })
-                .on(Topic.of("other", Serdes::String, Serdes::String), (record, outputs) -> {})
+                .on(OTHER, (record, outputs) -> {})
                 .build()) {
-            cluster.produce("in", null, "waits");
-            processor.start();
-            assertThat(worker).succeedsWithin(Duration.ofMinutes(1));
-
-            // The lane asks only the first of its two producers for metadata.
-            cluster.faults()
-                    .on(ApiKey.END_TXN)
-                    .transactionalId("late-commit/name/0/0")
-                    .closeAfterHandling();
-            eventually("the new producer").until(() -> {
-                cluster.produce("other", null, "starts a transaction");
-                return replacing.isDone();
-            });
+            replaceProducerDuringTransform(cluster, processor, worker, replacing);
 
             assertThat(sent).succeedsWithin(Duration.ofMinutes(1)).isEqualTo(true);
         }
+    }
+
+    /** A transform that waits may hold a lock of the application, or of a database. */
+    @Test
+    @WithKafka(transactionVersion = 1)
+    void aTransformDoesNotWaitForTheListenerOfAReplacement(ReferenceCluster cluster) {
+        cluster.createTopics("in:1", "other:1", "out:1");
+        CompletableFuture<Boolean> started = new CompletableFuture<>();
+        CompletableFuture<Boolean> replaced = new CompletableFuture<>();
+        CompletableFuture<Boolean> sent = new CompletableFuture<>();
+        try (Processor processor = ExactlyOnceProcessor.builder(cluster.bootstrapServers(), "late-commit")
+                .instance("name")
+                .parallelism(2)
+                .listener(new ProcessorListener() {
+                    @Override
+                    public void onProducerRecreated(int lane, String transactionalId, TxnError error) {
+                        replaced.complete(true);
+                        sent.join();
+                    }
+                })
+                .on(IN, (record, outputs) -> {
+                    started.complete(true);
+                    replaced.get();
+                    outputs.send(OUT, new ProducerRecord<>("out", 0, null, "output"));
+                    sent.complete(true);
+                })
+                .on(OTHER, (record, outputs) -> {})
+                .build()) {
+            replaceProducerDuringTransform(cluster, processor, started, replaced);
+
+            try {
+                assertThat(sent).succeedsWithin(Duration.ofSeconds(30));
+            } finally {
+                sent.complete(false);
+            }
+        }
+    }
+
+    private static void replaceProducerDuringTransform(
+            ReferenceCluster cluster,
+            Processor processor,
+            CompletableFuture<?> transformStarted,
+            CompletableFuture<?> replacing) {
+        cluster.produce("in", null, "waits");
+        processor.start();
+        assertThat(transformStarted).succeedsWithin(Duration.ofMinutes(1));
+        // The lane asks only the first of its two producers for metadata.
+        cluster.faults()
+                .on(ApiKey.END_TXN)
+                .transactionalId("late-commit/name/0/0")
+                .closeAfterHandling();
+        eventually("the new producer").until(() -> {
+            cluster.produce("other", null, "starts a transaction");
+            return replacing.isDone();
+        });
     }
 
     /** Runs an action while a client is being created. */
