@@ -10,10 +10,8 @@ import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -43,11 +41,8 @@ final class BatchQueue {
     /** Topics of batches that were not delivered in time. */
     private final Set<String> slowTopics = new HashSet<>();
 
-    /** How many batches were added for topics that are not slow. */
-    private long otherBatches;
-
-    /** The threads whose last batch was a failed one, with the value of {@link #otherBatches} at that time. */
-    private final Map<Thread, Long> busyWithFailed = new HashMap<>();
+    /** The threads whose last batch was a failed one. */
+    private final Set<Thread> busyWithFailed = new HashSet<>();
 
     private final int maxBusyWithFailed;
     private boolean preferFailed;
@@ -93,12 +88,7 @@ final class BatchQueue {
 
     private synchronized PendingBatch add(List<ProducerRecord<byte[], byte[]>> records, Deadline deadline) {
         PendingBatch batch = new PendingBatch(records, deadline, connectFailure);
-        if (isSlow(batch)) {
-            failed.addLast(batch);
-        } else {
-            waiting.addLast(batch);
-            otherBatches++;
-        }
+        (isSlow(batch) ? failed : waiting).addLast(batch);
         endIfStopped();
         notify();
         return batch;
@@ -154,7 +144,7 @@ final class BatchQueue {
 
     /** The calling producer no longer counts as busy with a failed batch. */
     private void leaveFailedBatchesToOthers() {
-        if (busyWithFailed.remove(Thread.currentThread()) != null) {
+        if (busyWithFailed.remove(Thread.currentThread())) {
             notify();
         }
     }
@@ -163,7 +153,7 @@ final class BatchQueue {
         preferFailed = !preferFailed;
         boolean canTakeFailed = !failed.isEmpty() && busyWithFailed.size() < maxBusyWithFailed;
         if (canTakeFailed && (preferFailed || waiting.isEmpty())) {
-            busyWithFailed.put(Thread.currentThread(), otherBatches);
+            busyWithFailed.add(Thread.currentThread());
             // Every second turn is for the batch that is most likely to succeed: its topics are not slow, it is
             // untried, or it has the most time left. The other turns are for the oldest batch, so that no batch waits
             // forever.
@@ -210,15 +200,8 @@ final class BatchQueue {
         }
     }
 
-    /**
-     * The calling producer is replaced, which can take long. It still counts as busy with a failed batch only if
-     * batches for other topics wait or have arrived meanwhile, because those need the remaining producers.
-     */
     synchronized void disconnected() {
         connected.decrementAndGet();
-        if (waiting.isEmpty() && busyWithFailed.remove(Thread.currentThread(), otherBatches)) {
-            notify();
-        }
     }
 
     /**

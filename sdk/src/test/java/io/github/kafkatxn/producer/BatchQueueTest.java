@@ -12,7 +12,6 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,7 +19,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 class BatchQueueTest {
 
@@ -52,51 +50,6 @@ class BatchQueueTest {
                     "pool", ErrorClassifier.classify(Operation.INIT, new TimeoutException(), Condition.NEW));
 
             assertThat(other).succeedsWithin(Duration.ofSeconds(30)).isSameAs(second);
-        } finally {
-            queue.stop();
-        }
-    }
-
-    @Test
-    void aProducerThatIsReplacedLeavesTheFailedBatchesToOthersIfThereAreNoOtherBatches() {
-        BatchQueue queue = new BatchQueue(2, "localhost:1");
-        PendingBatch second = batch("slow");
-        queue.connected("pool");
-        queue.addAgain(batch("slow"));
-        queue.take(Duration.ZERO);
-        queue.addAgain(second);
-        var other = CompletableFuture.supplyAsync(() -> queue.take(Duration.ZERO));
-        try {
-            queue.disconnected();
-
-            assertThat(other).succeedsWithin(Duration.ofSeconds(30)).isSameAs(second);
-        } finally {
-            queue.stop();
-        }
-    }
-
-    @Test
-    @Timeout(60)
-    void aProducerThatIsReplacedKeepsTheOthersFreeForOtherTopics() {
-        BatchQueue queue = new BatchQueue(2, "localhost:1");
-        try {
-            for (int i = 0; i < 2; i++) {
-                Thread caller =
-                        new Thread(() -> queue.commit(batch("other").records, Deadline.in(Duration.ofMinutes(1))));
-                caller.start();
-                while (caller.getState() != Thread.State.TIMED_WAITING && caller.isAlive()) {
-                    Thread.onSpinWait();
-                }
-            }
-            queue.connected("pool");
-            queue.addAgain(batch("slow"));
-            queue.addAgain(batch("slow"));
-            assertThat(nextTopics(queue)).containsExactly("slow");
-
-            queue.disconnected();
-
-            var other = CompletableFuture.supplyAsync(() -> List.of(nextTopics(queue), nextTopics(queue)));
-            assertThat(other.join()).containsOnly(Set.of("other"));
         } finally {
             queue.stop();
         }
@@ -141,10 +94,6 @@ class BatchQueueTest {
         }
 
         assertThat(held).containsExactly(false);
-    }
-
-    private static Set<String> nextTopics(BatchQueue queue) {
-        return Objects.requireNonNull(queue.take(Duration.ZERO)).topics();
     }
 
     private static PendingBatch tried(PendingBatch batch) {
