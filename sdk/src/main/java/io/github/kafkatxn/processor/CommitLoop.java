@@ -57,12 +57,15 @@ final class CommitLoop {
     private final AtomicReference<@Nullable TransactionalProducer<?, ?>> lastClosed = new AtomicReference<>();
     private volatile boolean connecting;
 
-    /** Above zero from the start of a planned replacement until the first init of the new producer has returned. */
+    /** Above zero while the producer is replaced between two transactions, until its first init has returned. */
     private volatile CountDownLatch replacement = new CountDownLatch(0);
 
     private final FencingCounter fencings;
     private int batchSize;
     private int partitionChanges;
+
+    /** Why the last init has failed; null if it has succeeded. */
+    private @Nullable TxnError initFailure;
 
     CommitLoop(Lane lane, int number) {
         this.lane = lane;
@@ -116,10 +119,12 @@ final class CommitLoop {
         if (replaceProducer(reason, commits::isClosed)) {
             return true;
         }
-        if (commits.closeAfterFailure(false)) {
+        if (commits.closeAfterFailure(false) && initFailure != null) {
             LOG.warn(
-                    "{}: a new producer could not connect during the stop. Another instance or the next start processes the records that are not committed",
-                    lane);
+                    "{}: could not replace a producer. The processor stops, and another instance or the next start"
+                            + " processes the records that are not committed. Reason: {}",
+                    lane,
+                    initFailure.description());
         }
         return false;
     }
@@ -320,7 +325,8 @@ final class CommitLoop {
         }
         Duration pause = error == null || refused ? Duration.ZERO : lane.backoff.beforeResend(batch, reason);
         if (!usable && lane.isStopping()) {
-            // A lane that stops does not replace a producer, so the other one must not send the records again.
+            // During a stop, the lane does not replace a producer whose transaction has failed. So the other producer
+            // must not send the records again.
             if (commits.closeAfterFailure(handedOver) && error != null) {
                 LOG.warn(
                         "{}: a transaction was not committed during the stop. Another instance or the next start"
@@ -406,6 +412,7 @@ final class CommitLoop {
         connecting = true;
         do {
             TxnError error = producer.init().error().map(this::withAdvice).orElse(null);
+            initFailure = error;
             replacement.countDown();
             if (error == null) {
                 connecting = false;
@@ -464,7 +471,7 @@ final class CommitLoop {
     }
 
     /**
-     * Waits for a planned replacement, because that must not look like an outage. The wait is limited, because the
+     * Waits for the {@link #replacement}, because that must not look like an outage. The wait is limited, because the
      * transform may hold locks.
      */
     private TransactionalProducer<byte[], byte[]> producer() {

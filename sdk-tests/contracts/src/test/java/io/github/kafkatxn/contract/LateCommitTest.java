@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.h2.jdbcx.JdbcDataSource;
@@ -95,6 +96,30 @@ class LateCommitTest {
 
             assertThat(log.lines("refused")).isEmpty();
             awaitOutputs(cluster, transactionsBeforeStop + 1);
+        }
+    }
+
+    @Test
+    @WithKafka(transactionVersion = 1)
+    void theWarningAboutAFailedReplacementNamesItsReason(ReferenceCluster cluster) {
+        cluster.createTopics("in:1");
+        try (CapturedLog log = new CapturedLog();
+                Processor processor = ExactlyOnceProcessor.builder(cluster.bootstrapServers(), "late-commit")
+                        .on(IN, (record, outputs) -> {})
+                        .build()) {
+            processor.start();
+            cluster.produce("in", null, "starts a transaction");
+            cluster.awaitLagZero("late-commit", "in");
+            cluster.faults().on(ApiKey.INIT_PRODUCER_ID).answerWith(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+            cluster.faults().on(ApiKey.END_TXN).closeAfterHandling();
+
+            eventually("the warning").until(() -> {
+                cluster.produce("in", null, "starts a transaction");
+                return !log.lines("could not replace a producer").isEmpty();
+            });
+
+            assertThat(log.lines("could not replace a producer").get(0))
+                    .contains("TransactionalIdAuthorizationException");
         }
     }
 
