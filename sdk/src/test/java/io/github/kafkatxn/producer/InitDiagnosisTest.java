@@ -10,13 +10,7 @@ class InitDiagnosisTest {
     @ParameterizedTest
     @CsvSource({"150, true", "5000, false"})
     void onlyAVeryShortCallTimeoutIsNamedAsACause(int millis, boolean named) {
-        ProducerSettings settings = ProducerSettings.builder()
-                .bootstrapServers("127.0.0.1:1")
-                .transactionalId("id")
-                .callTimeout(Duration.ofMillis(millis))
-                .build();
-
-        String text = InitDiagnosis.unsuitableSettings(settings);
+        String text = causesOf(ProducerSettings.builder().callTimeout(Duration.ofMillis(millis)));
 
         assertThat(text.contains("callTimeout is only " + millis + " ms"))
                 .as(text)
@@ -26,13 +20,7 @@ class InitDiagnosisTest {
     @ParameterizedTest
     @CsvSource({"1000, false", "5000, true"})
     void aLongBackoffIsNamedAsACauseOfATimeout(long millis, boolean named) {
-        ProducerSettings settings = ProducerSettings.builder()
-                .bootstrapServers("localhost:1")
-                .transactionalId("id")
-                .property("retry.backoff.ms", millis)
-                .build();
-
-        String text = InitDiagnosis.unsuitableSettings(settings);
+        String text = causesOf(ProducerSettings.builder().property("retry.backoff.ms", millis));
 
         assertThat(text.contains("retry.backoff.ms=" + millis)).as(text).isEqualTo(named);
     }
@@ -40,13 +28,13 @@ class InitDiagnosisTest {
     @ParameterizedTest
     @CsvSource({"50, true", "5000, false"})
     void onlyAVeryShortRequestTimeoutIsNamedAsACause(int transactionMillis, boolean named) {
-        ProducerSettings settings = ProducerSettings.builder()
-                .bootstrapServers("localhost:1")
-                .transactionalId("id")
-                .transactionTimeout(Duration.ofMillis(transactionMillis))
-                .build();
+        String text = causesOf(ProducerSettings.builder().transactionTimeout(Duration.ofMillis(transactionMillis)));
 
-        assertThat(InitDiagnosis.unsuitableSettings(settings).contains("request.timeout.ms is only"))
-                .isEqualTo(named);
+        assertThat(text.contains("request.timeout.ms is only")).as(text).isEqualTo(named);
+    }
+
+    private static String causesOf(ProducerSettings.Builder settings) {
+        return InitDiagnosis.unsuitableSettings(
+                settings.bootstrapServers("localhost:1").transactionalId("id").build());
     }
 }

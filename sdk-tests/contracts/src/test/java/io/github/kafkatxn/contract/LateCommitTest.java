@@ -28,6 +28,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -260,22 +261,15 @@ class LateCommitTest {
     void anOutboxReplacesItsProducerEvenDuringTheClose(ReferenceCluster cluster) throws SQLException {
         cluster.createTopics("out:1");
         cluster.faults().on(ApiKey.END_TXN).closeAfterHandling();
-        JdbcDataSource h2 = new JdbcDataSource();
-        h2.setURL("jdbc:h2:mem:late-commit");
-        Database database = Database.of(h2);
-        try (CapturedLog log = new CapturedLog();
-                Connection connection = h2.getConnection()) {
-            database.createTables();
-            connection.setAutoCommit(false);
-            try (Outbox outbox = Outbox.builder(database, cluster.bootstrapServers(), "late-commit")
-                    .start()) {
+        try (CapturedLog log = new CapturedLog()) {
+            withOutbox(cluster, (outbox, connection) -> {
                 outbox.send(connection, OUT, null, "a");
                 connection.commit();
                 awaitOutputs(cluster, 1);
 
                 outbox.send(connection, OUT, null, "b");
                 connection.commit();
-            }
+            });
 
             assertThat(log.lines("refused")).isEmpty();
             awaitOutputs(cluster, 2);
@@ -291,25 +285,36 @@ class LateCommitTest {
             // A rule counts only the calls that no earlier rule has hit, so each repeated commit succeeds.
             cluster.faults().on(ApiKey.END_TXN).onCall(row + 1).closeAfterHandling();
         }
-        JdbcDataSource h2 = new JdbcDataSource();
-        h2.setURL("jdbc:h2:mem:late-commits");
-        Database database = Database.of(h2);
-        try (CapturedLog log = new CapturedLog();
-                Connection connection = h2.getConnection()) {
-            database.createTables();
-            connection.setAutoCommit(false);
-            try (Outbox outbox = Outbox.builder(database, cluster.bootstrapServers(), "late-commit")
-                    .start()) {
+        try (CapturedLog log = new CapturedLog()) {
+            withOutbox(cluster, (outbox, connection) -> {
                 for (int row = 0; row < rows; row++) {
                     outbox.send(connection, OUT, null, "a");
                 }
                 connection.commit();
-            }
-
+            });
             cluster.faults().clear();
 
             assertThat(log.lines("still has rows")).hasSize(1);
             assertThat(log.lines("not finished in time")).isEmpty();
+        }
+    }
+
+    private interface OutboxAction {
+        void run(Outbox outbox, Connection connection) throws SQLException;
+    }
+
+    /** Starts an outbox with a new database, runs the action, and closes the outbox. */
+    private static void withOutbox(ReferenceCluster cluster, OutboxAction action) throws SQLException {
+        JdbcDataSource h2 = new JdbcDataSource();
+        h2.setURL("jdbc:h2:mem:" + UUID.randomUUID());
+        Database database = Database.of(h2);
+        try (Connection connection = h2.getConnection()) {
+            database.createTables();
+            connection.setAutoCommit(false);
+            try (Outbox outbox = Outbox.builder(database, cluster.bootstrapServers(), "late-commit")
+                    .start()) {
+                action.run(outbox, connection);
+            }
         }
     }
 
