@@ -59,6 +59,9 @@
 
     <!-- Formatting, Error Prone, Javadoc and dependencies are checked before the tests, but not with -Dtest or -DskipTests. -->
     <gates.skip>false</gates.skip>
+    <!-- The JUnit tags that Surefire and Failsafe select. The profile "exhaustive" selects the other tests. -->
+    <groups>!exhaustive</groups>
+    <both.levels>any() | none()</both.levels>
     <!-- The tests end too soon to benefit from the optimising JIT compiler. -->
     <surefire.jvm>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</surefire.jvm>
     <surefire.forks>5</surefire.forks>
@@ -470,6 +473,14 @@
 
   <profiles>
     <profile>
+      <!-- mvn -B verify -Pexhaustive: only the tests that "mvn -B verify" leaves out -->
+      <id>exhaustive</id>
+      <properties>
+        <groups>exhaustive</groups>
+        <gates.skip>true</gates.skip>
+      </properties>
+    </profile>
+    <profile>
       <id>one-test</id>
       <activation>
         <property>
@@ -477,6 +488,7 @@
         </property>
       </activation>
       <properties>
+        <groups>${both.levels}</groups>
         <gates.skip>true</gates.skip>
       </properties>
     </profile>

@@ -166,6 +166,7 @@
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
               <test>SimulationTest</test>
+              <groups>${both.levels}</groups>
               <systemPropertyVariables>
                 <simulation.rounds>50</simulation.rounds>
                 <simulation.steps>5000</simulation.steps>
@@ -185,6 +186,7 @@
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
               <test>TransactionVersion*DifferentialTest#*RandomRequests</test>
+              <groups>${both.levels}</groups>
               <systemPropertyVariables>
                 <differential.steps>100000</differential.steps>
               </systemPropertyVariables>
