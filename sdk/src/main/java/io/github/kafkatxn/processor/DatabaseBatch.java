@@ -91,7 +91,7 @@ final class DatabaseBatch<K, V> {
                     Objects.requireNonNull(route.databaseTransform()).begin(lane.settings.groupId, partition.id);
             AutoCloseable ending = () -> close(transaction);
             try (ending) {
-                position = transaction.position().orElse(from);
+                position = transaction.position().orElse(Math.min(from, partition.firstApplied));
                 outputs = partition.needsSearch(position, first)
                         ? null
                         : readOrApply(partition, transaction, from, position);

@@ -37,6 +37,9 @@ final class DatabasePartition {
     /** The {@link BufferedRecord#number} of the record that follows the last finished record. */
     private long nextNumber;
 
+    /** The first offset that has received its outputs. A database without a position has lost the records from here. */
+    long firstApplied = Long.MAX_VALUE;
+
     private SearchedRange searched = new SearchedRange(0, 0, false);
     private long deleted = -1;
 
@@ -95,6 +98,7 @@ final class DatabasePartition {
     }
 
     void finished(BufferedRecord record) {
+        firstApplied = Math.min(firstApplied, record.input.offset());
         nextNumber = record.number + 1;
         next = record.input.offset() + 1;
     }

@@ -143,6 +143,23 @@ abstract class DatabaseContract {
     }
 
     @Test
+    void aRunningProcessorStopsIfTheDatabaseLosesTheFirstCommitOfAPartition() throws Exception {
+        shop.order("a");
+        Processor processor = shop.start(shop::pay);
+        shop.assertPaid("a");
+        shop.awaitEmpty("outputs");
+
+        shop.execute("DELETE FROM #applied");
+        shop.execute("DELETE FROM #positions");
+        shop.order("b");
+
+        Shop.await(() -> processor.awaitStop(Duration.ZERO).isPresent()
+                || !shop.applied().isEmpty());
+        assertThat(shop.applied()).isEmpty();
+        assertThat(Shop.stopMessage(processor)).contains("has lost commits", "--to-offset 0");
+    }
+
+    @Test
     void outputsThatTheirTopicForbidsAreRejectedBeforeTheDatabaseCommits() throws Exception {
         Topic<String, String> strict = shop.topic("strict");
         shop.create(strict, 1, Map.of("max.message.bytes", "1000", "cleanup.policy", "compact"));
