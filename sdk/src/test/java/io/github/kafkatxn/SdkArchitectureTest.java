@@ -35,7 +35,11 @@ class SdkArchitectureTest {
             .layer("producer")
             .definedBy(ROOT + "producer..")
             .layer("processor")
-            .definedBy(ROOT + "processor..", ROOT + "internal.preflight..", ROOT + "internal.serde..")
+            .definedBy(
+                    ROOT + "processor..",
+                    ROOT + "internal.preflight..",
+                    ROOT + "internal.serde..",
+                    ROOT + "internal.stored..")
             .layer("metrics")
             .definedBy(ROOT + "metrics..")
             .whereLayer("client")

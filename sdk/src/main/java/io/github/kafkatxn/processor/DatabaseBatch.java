@@ -4,6 +4,7 @@ import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.client.RecordSize;
 import io.github.kafkatxn.internal.client.SqlFailures;
 import io.github.kafkatxn.internal.client.TransformConfigException;
+import io.github.kafkatxn.internal.stored.StoredOutputs;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import java.sql.SQLException;
@@ -82,6 +83,7 @@ final class DatabaseBatch<K, V> {
 
     /** {@return how many records have their outputs now} */
     private int transact(DatabasePartition partition) throws Exception {
+        lane.settings.renamedGroups.require(partition.id.topic());
         partition.requireSameTopic(records.get(records.size() - 1));
         long from = partition.firstOffsetWithoutOutputs(first.input.offset());
         while (!first.queue.leaving) {
@@ -108,7 +110,7 @@ final class DatabaseBatch<K, V> {
             DatabasePartition partition, DatabaseTransaction<K, V> transaction, long from, long position)
             throws Exception {
         long offset = first.input.offset();
-        List<StoredOutputs> outputs = read(transaction, from, Math.min(position, offset + 1));
+        List<StoredOutputs> outputs = read(partition, transaction, from, Math.min(position, offset + 1));
         if (offset >= position) {
             partition.requireNoGap(transaction, position, first);
             outputs.addAll(apply(transaction));
@@ -128,12 +130,12 @@ final class DatabaseBatch<K, V> {
     }
 
     /** {@return the stored outputs in this range of offsets, and later outputs of the same database transaction} */
-    private List<StoredOutputs> read(DatabaseTransaction<K, V> transaction, long from, long to) {
+    private List<StoredOutputs> read(
+            DatabasePartition partition, DatabaseTransaction<K, V> transaction, long from, long to) {
         List<StoredOutputs> all = new ArrayList<>();
         long next = from;
         while (next < to) {
-            List<StoredOutputs> stored =
-                    transaction.outputsAfter(next).map(StoredOutputs::decode).orElse(List.of());
+            List<StoredOutputs> stored = partition.outputsAfter(transaction, next);
             stored.stream().filter(each -> each.offset() >= from).forEach(all::add);
             next = stored.isEmpty() ? to : stored.get(stored.size() - 1).offset() + 1;
         }

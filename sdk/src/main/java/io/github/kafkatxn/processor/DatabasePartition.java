@@ -2,8 +2,10 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.RecordSearch;
 import io.github.kafkatxn.internal.client.Timeouts;
+import io.github.kafkatxn.internal.stored.StoredOutputs;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -97,6 +99,15 @@ final class DatabasePartition {
         }
     }
 
+    /** {@return the outputs of the first database transaction whose position is above the offset; empty if none} */
+    List<StoredOutputs> outputsAfter(DatabaseTransaction<?, ?> transaction, long offset) {
+        long position = transaction.position().orElse(Long.MAX_VALUE);
+        return transaction
+                .outputsAfter(offset)
+                .map(row -> StoredOutputs.decode(row, group, id.topicPartition(), offset, position))
+                .orElse(List.of());
+    }
+
     void finished(BufferedRecord record) {
         firstApplied = Math.min(firstApplied, record.input.offset());
         nextNumber = record.number + 1;
@@ -173,10 +184,10 @@ final class DatabasePartition {
             String reason,
             String advice,
             String alternative) {
-        String unsent = transaction
-                .outputsAfter(0)
+        String unsent = outputsAfter(transaction, 0).stream()
+                .findFirst()
                 .map(stored -> "First check whether Kafka has the outputs of the offsets "
-                        + StoredOutputs.decode(stored).get(0).offset() + " to " + (position - 1)
+                        + stored.offset() + " to " + (position - 1)
                         + ", which the database still stores. If some are missing, change --to-offset in the next command to"
                         + " the first input offset whose outputs are missing. ")
                 .orElse("");

@@ -42,17 +42,18 @@ final class DatabasePartitions {
      */
     CompletableFuture<?> checkTables() {
         return CompletableFuture.allOf(lane.settings.routes.values().stream()
-                        .flatMap(route -> Stream.ofNullable(route.databaseTransform()))
-                        .map(transform -> CompletableFuture.runAsync(
-                                () -> checkTables(transform),
-                                task -> Lane.daemon("kafka-txn-table-check " + lane, task)))
+                        .flatMap(route -> Stream.ofNullable(route.databaseTransform())
+                                .map(transform -> CompletableFuture.runAsync(
+                                        () -> checkTables(route.topic().name(), transform),
+                                        task -> Lane.daemon("kafka-txn-table-check " + lane, task))))
                         .toArray(CompletableFuture<?>[]::new))
                 .orTimeout(TABLE_CHECK_SECONDS, TimeUnit.SECONDS);
     }
 
-    private void checkTables(DatabaseTransform<?, ?> transform) {
+    private void checkTables(String topic, DatabaseTransform<?, ?> transform) {
         try {
             transform.checkTables();
+            lane.settings.renamedGroups.require(topic);
         } catch (ConfigException e) {
             lane.stop(StopReason.of(StopReason.Kind.CONFIGURATION, String.valueOf(e.getMessage())));
         } catch (RuntimeException e) {

@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor;
 
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.config.ConfigException;
 
@@ -28,6 +29,16 @@ public interface DatabaseTransform<K, V> {
      * and delays its start by at most 5 seconds for it. Only a {@link ConfigException} stops the processor.
      */
     void checkTables();
+
+    /**
+     * {@return the groups that have applied records of a topic to this database} The processor uses them to detect a
+     * {@linkplain ProcessorBuilder#formerGroups renamed group}. The default is empty, which disables that check.
+     *
+     * @param topic the name of an input topic
+     */
+    default Set<String> groupsWithPositions(String topic) {
+        return Set.of();
+    }
 
     /**
      * Begins a database transaction, and locks the position of a partition until the transaction ends.

@@ -66,9 +66,12 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
      * brokers without transaction version 2. The check can read {@code min.insync.replicas} only with the ACL
      * DescribeConfigs. If the group does not exist yet, the check verifies only the ACL Describe for it, not Read.
      *
-     * @param timeout how long to wait for the brokers in total, from 1 ms to 1 hour. After the timeout or an interrupt,
-     *     a warning names each part that was not checked. A login at an OAuth token service that fails can take 10 s or
-     *     more in addition
+     * <p>With a {@link DatabaseTransform}, the check also reports a {@linkplain ProcessorBuilder#formerGroups renamed
+     * group}.
+     *
+     * @param timeout how long to wait for the brokers and databases in total, from 1 ms to 1 hour. After the timeout or
+     *     an interrupt, a warning names each part that was not checked. A login at an OAuth token service that fails
+     *     can take 10 s or more in addition
      * @param outputTopics the topics to which the transforms send; the processor knows only its input topics and its
      *     dead-letter topic
      * @return the problems, errors first; empty if there are none
@@ -87,7 +90,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
                 settings.shareGroup,
                 id,
                 settings.producer.transactionTimeout());
-        List<PreflightProblem> problems = Preflight.check(settings.adminProperties(id, timeout), needs, timeout);
+        List<PreflightProblem> problems =
+                Preflight.check(settings.adminProperties(id, timeout), needs, settings.renamedGroups, timeout);
         if (!problems.isEmpty()) {
             LOG.warn(
                     "{}: the preflight check has found these problems:{}",

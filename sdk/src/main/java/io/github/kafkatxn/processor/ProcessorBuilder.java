@@ -52,6 +52,7 @@ public final class ProcessorBuilder<P extends Processor> {
     Integer maxDeliveries;
 
     boolean atLeastOnce;
+    Predicate<String> formerGroups = group -> false;
     Duration commitInterval = Duration.ofMillis(10);
     Duration transformTimeout = Duration.ofMinutes(5);
     Duration shutdownTimeout = Duration.ofSeconds(30);
@@ -279,6 +280,22 @@ public final class ProcessorBuilder<P extends Processor> {
      */
     public ProcessorBuilder<P> outage(Predicate<Throwable> predicate) {
         outages.add(Objects.requireNonNull(predicate, "outage"));
+        return this;
+    }
+
+    /**
+     * Selects the group ids that this processor may have had before. A renamed group would apply all records to the
+     * database of a {@link DatabaseTransform} again.
+     *
+     * <p>If the database has no positions of this group for a topic, but has positions of a selected group, the
+     * processor stops before it applies a record of that topic. For any other group it logs a warning. By default, no
+     * group is selected. The Spring Boot starter selects ids by the names of the application and of the bean.
+     *
+     * @param predicate receives the id of another group; must be thread-safe. It replaces the previous predicate
+     * @return this
+     */
+    public ProcessorBuilder<P> formerGroups(Predicate<String> predicate) {
+        formerGroups = Objects.requireNonNull(predicate, "formerGroups");
         return this;
     }
 

@@ -6,6 +6,7 @@ import io.github.kafkatxn.internal.client.PropertyChecks;
 import io.github.kafkatxn.internal.client.RecordData;
 import io.github.kafkatxn.internal.client.RecordSizeLimit;
 import io.github.kafkatxn.internal.client.Timeouts;
+import io.github.kafkatxn.internal.preflight.RenamedGroupCheck;
 import io.github.kafkatxn.producer.ProducerSettings;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -69,6 +70,7 @@ final class Settings {
     final Duration giveUpAfter;
     final int maxAttempts;
     final List<Predicate<Throwable>> outages;
+    final RenamedGroupCheck renamedGroups;
     final List<ProcessorListener> listeners;
 
     /** Without deserializers and {@code auto.offset.reset}. */
@@ -116,6 +118,7 @@ final class Settings {
         this.giveUpAfter = builder.giveUpAfter;
         this.maxAttempts = builder.maxAttempts;
         this.outages = List.copyOf(builder.outages);
+        this.renamedGroups = new RenamedGroupCheck(groupId, builder.formerGroups, TopicTransform.groupQueries(routes));
         this.listeners = List.copyOf(builder.listeners);
         this.consumerProperties = Map.copyOf(consumerProperties);
         this.offsetReset = offsetReset;

@@ -1,5 +1,9 @@
 package io.github.kafkatxn.processor;
 
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,4 +18,17 @@ record TopicTransform<K, V>(
         Topic<K, V> topic,
         @Nullable RecordTransform<K, V> transform,
         @Nullable BatchTransform<K, V> batchTransform,
-        @Nullable DatabaseTransform<K, V> databaseTransform) {}
+        @Nullable DatabaseTransform<K, V> databaseTransform) {
+
+    /** {@return for each topic with a database, the query for the groups that have positions} */
+    static Map<String, Supplier<Set<String>>> groupQueries(Map<String, TopicTransform<?, ?>> routes) {
+        Map<String, Supplier<Set<String>>> queries = new HashMap<>();
+        routes.forEach((topic, route) -> {
+            DatabaseTransform<?, ?> database = route.databaseTransform();
+            if (database != null) {
+                queries.put(topic, () -> database.groupsWithPositions(topic));
+            }
+        });
+        return queries;
+    }
+}

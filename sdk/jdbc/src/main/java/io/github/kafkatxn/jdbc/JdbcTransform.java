@@ -9,6 +9,7 @@ import io.github.kafkatxn.processor.RecordTransform;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
+import java.util.Set;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicIdPartition;
@@ -112,6 +113,17 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
                     .query("SELECT 1 FROM #positions, #outputs WHERE 1 = 0", row -> true);
         } catch (SQLException e) {
             throw database.failure("read the positions and outputs", e);
+        }
+    }
+
+    @Override
+    public Set<String> groupsWithPositions(String topic) {
+        String query = "SELECT DISTINCT group_id FROM #positions WHERE topic_name = ? AND next_offset >= 0";
+        try (JdbcTransaction transaction = connect()) {
+            return Set.copyOf(new Sql(transaction.connection(), database.tablePrefix)
+                    .query(query, row -> row.getString(1), topic));
+        } catch (SQLException e) {
+            throw database.failure("read the positions of the topic " + topic, e);
         }
     }
 

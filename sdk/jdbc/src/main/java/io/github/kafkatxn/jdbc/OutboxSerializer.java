@@ -1,10 +1,10 @@
 package io.github.kafkatxn.jdbc;
 
 import io.github.kafkatxn.internal.client.ContextClassLoader;
-import io.github.kafkatxn.internal.client.RecordCodec;
 import io.github.kafkatxn.internal.client.RecordData;
 import io.github.kafkatxn.internal.client.RecordSizeLimit;
 import io.github.kafkatxn.internal.serde.TopicSerdes;
+import io.github.kafkatxn.internal.stored.RecordCodec;
 import io.github.kafkatxn.processor.Topic;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

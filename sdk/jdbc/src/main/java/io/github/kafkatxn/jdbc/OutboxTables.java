@@ -1,6 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
-import io.github.kafkatxn.internal.client.RecordCodec;
+import io.github.kafkatxn.internal.stored.RecordCodec;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -128,7 +128,8 @@ final class OutboxTables {
                 sql.query(
                                 "SELECT id, content FROM #outbox WHERE id IN (" + list(ids) + ")",
                                 row -> Map.entry(row.getLong(1), row.getBytes(2)))
-                        .forEach(row -> records.put(row.getKey(), RecordCodec.decode(row.getValue())));
+                        .forEach(row ->
+                                records.put(row.getKey(), RecordCodec.decode(row.getValue(), table(), row.getKey())));
             }
             return records;
         });

@@ -1,5 +1,7 @@
 package io.github.kafkatxn.spring;
 
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -12,7 +14,7 @@ import org.springframework.util.StringUtils;
 
 /**
  * Chooses the group of a processor without {@code group-id}. Members of a group divide the records, so two applications
- * must not get the same group by accident. Immutable.
+ * must not get the same group by accident. Also recognises the ids that a processor may have had before. Thread-safe.
  */
 final class GroupIds {
     private static final Logger LOG = LoggerFactory.getLogger(Processors.class);
@@ -21,6 +23,9 @@ final class GroupIds {
     private final @Nullable String applicationClass;
     private final @Nullable Object listenerGroupId;
     private final @Nullable String streamsGroupId;
+
+    /** The groups of all processors of the application, including those that do not run. */
+    private final Set<String> current = ConcurrentHashMap.newKeySet();
 
     GroupIds(ApplicationContext context, ClientProperties clients) {
         String name = context.getEnvironment().getProperty("spring.application.name");
@@ -41,7 +46,7 @@ final class GroupIds {
 
     /** Does not guess between two group ids, because the wrong group would process all records a second time. */
     String defaultFor(String beanName) {
-        String application = applicationName != null ? applicationName : applicationClass;
+        String application = application();
         if (application == null) {
             throw new IllegalArgumentException("group-id is required, because spring.application.name is not set");
         }
@@ -65,6 +70,26 @@ final class GroupIds {
                     id);
         }
         return id;
+    }
+
+    /** Adds a processor of the application. All processors must be added before the first one starts. */
+    void add(String beanName, ProcessorProperties properties) {
+        String given = properties.groupId();
+        current.add(given != null ? given.trim() : application() + "." + beanName);
+    }
+
+    /**
+     * {@return whether no processor of the application has this group, and it looks like the default id of the bean
+     * before the bean or the application got another name}
+     */
+    boolean looksFormer(String group, String beanName) {
+        boolean sameApplication = Stream.of(applicationName, applicationClass)
+                .anyMatch(application -> application != null && group.startsWith(application + "."));
+        return !current.contains(group) && (sameApplication || group.endsWith("." + beanName));
+    }
+
+    private @Nullable String application() {
+        return applicationName != null ? applicationName : applicationClass;
     }
 
     private static void requireNoOtherGroup(String id, String property, @Nullable Object other, String member) {

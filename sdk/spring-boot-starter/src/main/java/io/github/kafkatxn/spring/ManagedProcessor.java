@@ -1,6 +1,7 @@
 package io.github.kafkatxn.spring;
 
 import io.github.kafkatxn.internal.client.ContextClassLoader;
+import io.github.kafkatxn.internal.preflight.RenamedGroupCheck;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.result.PreflightProblem;
@@ -145,8 +146,10 @@ public final class ManagedProcessor {
     private void replaceProcessor() {
         StatusTracker nextTracker = new StatusTracker();
         Processor next = factory.build(name, definition, properties, nextTracker);
-        // An error does not prevent the start: the processor waits for a missing topic, and stops at other errors.
-        nextTracker.setPreflight(preflight(next));
+        List<PreflightProblem> problems = preflight(next);
+        requireSameGroup(problems);
+        // Other errors do not prevent the start: the processor waits for a missing topic, and stops at the rest.
+        nextTracker.setPreflight(problems);
         stop();
         tracker = nextTracker;
         processor = next;
@@ -156,6 +159,15 @@ public final class ManagedProcessor {
             throw contextNotRunning();
         }
         next.start();
+    }
+
+    /** A failed start ends a rolling deployment while the instances with the old group id still run. */
+    private void requireSameGroup(List<PreflightProblem> problems) {
+        for (PreflightProblem problem : problems) {
+            if (problem.message().startsWith(RenamedGroupCheck.RENAMED)) {
+                throw new IllegalArgumentException("kafka-txn.processors." + name + ": " + problem.message());
+            }
+        }
     }
 
     private IllegalStateException contextNotRunning() {

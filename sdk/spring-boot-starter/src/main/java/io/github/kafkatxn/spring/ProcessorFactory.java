@@ -38,11 +38,17 @@ final class ProcessorFactory {
         this.shutdownPhase = shutdownPhase;
     }
 
+    GroupIds groupIds() {
+        return groupIds;
+    }
+
     Processor build(
             String name, ProcessorDefinition definition, ProcessorProperties properties, ProcessorListener listener) {
         return KafkaTxnProperties.withPrefixInErrors("kafka-txn.processors." + name, () -> {
             ProcessorBuilder<?> builder = connectedBuilder(name, properties)
                     .shutdownTimeout(shutdownTimeout(properties))
+                    .formerGroups(group -> groupIds.looksFormer(group, name)
+                            && !properties.otherGroups().contains(group))
                     .listener(listener);
             instrumentation.addTo(name, builder);
             definition.define(builder);

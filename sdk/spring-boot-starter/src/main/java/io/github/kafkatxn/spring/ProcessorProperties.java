@@ -10,6 +10,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationPropertiesSource;
 import org.springframework.boot.context.properties.PropertyMapper;
+import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.convert.DurationUnit;
 
@@ -44,6 +45,7 @@ import org.springframework.boot.convert.DurationUnit;
  * @param clientProperties Kafka properties of all clients and serdes.
  * @param consumerProperties Kafka properties of the consumers.
  * @param producerProperties Kafka properties of the producers.
+ * @param otherGroups Groups that apply the same topics to the same database, and are not former ids of this processor.
  */
 @ConfigurationPropertiesSource
 public record ProcessorProperties(
@@ -70,7 +72,109 @@ public record ProcessorProperties(
         @Nullable Integer maxDeliveries,
         @DefaultValue Map<String, String> clientProperties,
         @DefaultValue Map<String, String> consumerProperties,
-        @DefaultValue Map<String, String> producerProperties) {
+        @DefaultValue Map<String, String> producerProperties,
+        @DefaultValue List<String> otherGroups) {
+
+    /**
+     * Creates the properties. Spring Boot calls this constructor.
+     *
+     * @param groupId see {@link #groupId()}
+     * @param shareGroup see {@link #shareGroup()}
+     * @param autoStartup see {@link #autoStartup()}
+     * @param outputTopics see {@link #outputTopics()}
+     * @param preflightTimeout see {@link #preflightTimeout()}
+     * @param deadLetterTopic see {@link #deadLetterTopic()}
+     * @param instance see {@link #instance()}
+     * @param lanes see {@link #lanes()}
+     * @param parallelism see {@link #parallelism()}
+     * @param order see {@link #order()}
+     * @param maxAttempts see {@link #maxAttempts()}
+     * @param outageExceptions see {@link #outageExceptions()}
+     * @param commitInterval see {@link #commitInterval()}
+     * @param transformTimeout see {@link #transformTimeout()}
+     * @param giveUpAfter see {@link #giveUpAfter()}
+     * @param shutdownTimeout see {@link #shutdownTimeout()}
+     * @param atLeastOnce see {@link #atLeastOnce()}
+     * @param maxDeliveries see {@link #maxDeliveries()}
+     * @param clientProperties see {@link #clientProperties()}
+     * @param consumerProperties see {@link #consumerProperties()}
+     * @param producerProperties see {@link #producerProperties()}
+     * @param otherGroups see {@link #otherGroups()}
+     */
+    @ConstructorBinding
+    public ProcessorProperties {}
+
+    /**
+     * Creates the properties without {@code otherGroups}.
+     *
+     * @param groupId see {@link #groupId()}
+     * @param shareGroup see {@link #shareGroup()}
+     * @param autoStartup see {@link #autoStartup()}
+     * @param outputTopics see {@link #outputTopics()}
+     * @param preflightTimeout see {@link #preflightTimeout()}
+     * @param deadLetterTopic see {@link #deadLetterTopic()}
+     * @param instance see {@link #instance()}
+     * @param lanes see {@link #lanes()}
+     * @param parallelism see {@link #parallelism()}
+     * @param order see {@link #order()}
+     * @param maxAttempts see {@link #maxAttempts()}
+     * @param outageExceptions see {@link #outageExceptions()}
+     * @param commitInterval see {@link #commitInterval()}
+     * @param transformTimeout see {@link #transformTimeout()}
+     * @param giveUpAfter see {@link #giveUpAfter()}
+     * @param shutdownTimeout see {@link #shutdownTimeout()}
+     * @param atLeastOnce see {@link #atLeastOnce()}
+     * @param maxDeliveries see {@link #maxDeliveries()}
+     * @param clientProperties see {@link #clientProperties()}
+     * @param consumerProperties see {@link #consumerProperties()}
+     * @param producerProperties see {@link #producerProperties()}
+     */
+    public ProcessorProperties(
+            @Nullable String groupId,
+            boolean shareGroup,
+            boolean autoStartup,
+            List<String> outputTopics,
+            Duration preflightTimeout,
+            @Nullable String deadLetterTopic,
+            @Nullable String instance,
+            @Nullable Integer lanes,
+            @Nullable Integer parallelism,
+            @Nullable TransformOrder order,
+            @Nullable Integer maxAttempts,
+            List<Class<? extends Throwable>> outageExceptions,
+            @Nullable Duration commitInterval,
+            @Nullable Duration transformTimeout,
+            @Nullable Duration giveUpAfter,
+            @Nullable Duration shutdownTimeout,
+            boolean atLeastOnce,
+            @Nullable Integer maxDeliveries,
+            Map<String, String> clientProperties,
+            Map<String, String> consumerProperties,
+            Map<String, String> producerProperties) {
+        this(
+                groupId,
+                shareGroup,
+                autoStartup,
+                outputTopics,
+                preflightTimeout,
+                deadLetterTopic,
+                instance,
+                lanes,
+                parallelism,
+                order,
+                maxAttempts,
+                outageExceptions,
+                commitInterval,
+                transformTimeout,
+                giveUpAfter,
+                shutdownTimeout,
+                atLeastOnce,
+                maxDeliveries,
+                clientProperties,
+                consumerProperties,
+                producerProperties,
+                List.of());
+    }
 
     void applyTo(ProcessorBuilder<?> builder) {
         KafkaTxnProperties.requireResolved("group-id", groupId);

@@ -47,6 +47,9 @@ public final class Processors implements SmartLifecycle {
         // The map has a separate entry for each spelling of a name, so this binds the properties of each bean again.
         Map<List<String>, String> instances = new HashMap<>();
         definitions.forEach((name, definition) -> {
+            ProcessorProperties own = binder(context.getEnvironment(), name)
+                    .bindOrCreate(prefix(name), Bindable.of(ProcessorProperties.class), null);
+            factory.groupIds().add(name, own);
             if (isRunBy(context.getParent(), name)) {
                 if (context.containsLocalBean(name)) {
                     throw new IllegalArgumentException(
@@ -55,8 +58,6 @@ public final class Processors implements SmartLifecycle {
                 }
                 return;
             }
-            ProcessorProperties own = binder(context.getEnvironment(), name)
-                    .bindOrCreate(prefix(name), Bindable.of(ProcessorProperties.class), null);
             String other = own.groupId() == null || own.instance() == null
                     ? null
                     : instances.put(List.of(own.groupId(), own.instance()), name);

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.Config;
@@ -72,8 +73,18 @@ public final class Preflight {
     }
 
     /** {@return the problems, errors first} Creates an admin client with the properties, and closes it. */
-    public static List<PreflightProblem> check(Map<String, Object> adminProperties, Needs needs, Duration timeout) {
+    public static List<PreflightProblem> check(
+            Map<String, Object> adminProperties, Needs needs, RenamedGroupCheck renamedGroups, Duration timeout) {
         Deadline deadline = Deadline.in(timeout);
+        var ofDatabases = renamedGroups.start(deadline);
+        return Stream.concat(checkCluster(adminProperties, needs, deadline).stream(), ofDatabases.get().stream())
+                .distinct()
+                .sorted(Comparator.comparing(PreflightProblem::severity))
+                .toList();
+    }
+
+    private static List<PreflightProblem> checkCluster(
+            Map<String, Object> adminProperties, Needs needs, Deadline deadline) {
         try {
             Admin admin = Bootstrap.create(adminProperties, () -> Admin.create(adminProperties));
             try {
@@ -105,10 +116,7 @@ public final class Preflight {
         }
         step("the group " + needs.groupId(), this::checkGroup);
         step("the transactional ids", this::checkTransactions);
-        return problems.stream()
-                .distinct()
-                .sorted(Comparator.comparing(PreflightProblem::severity))
-                .toList();
+        return problems;
     }
 
     private void step(String subject, Runnable check) {

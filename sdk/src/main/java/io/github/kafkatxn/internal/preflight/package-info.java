@@ -1,4 +1,4 @@
-/** Compares the needs of a processor with the topics, ACLs and settings of a cluster. Not for applications. */
+/** Compares the needs of a processor with its cluster and its databases. Not for applications. */
 @NullMarked
 package io.github.kafkatxn.internal.preflight;
 

@@ -1,10 +1,11 @@
-package io.github.kafkatxn.internal.client;
+package io.github.kafkatxn.internal.stored;
+
+import static io.github.kafkatxn.internal.stored.FieldReader.ABSENT;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 /** Converts a serialized record to the bytes that a database stores, and back. Later versions must read this format. */
 public final class RecordCodec {
     private static final byte VERSION = 0;
-    private static final int ABSENT = -1;
 
     private RecordCodec() {}
 
@@ -49,30 +49,35 @@ public final class RecordCodec {
     }
 
     /**
-     * {@return the record}
+     * {@return the record in a row of an outbox}
      *
      * @param bytes the result of {@link #encode}
+     * @param table the name of the table
+     * @param id the id of the row
+     * @throws DamagedDataException if the bytes do not have this format
      */
-    public static ProducerRecord<byte[], byte[]> decode(byte[] bytes) {
-        ByteBuffer buffer = ByteBuffer.wrap(bytes);
-        if (buffer.get() != VERSION) {
-            throw new ConfigException("A stored record has the unknown format " + bytes[0] + ". Update kafka-txn");
-        }
-        int partition = buffer.getInt();
-        long timestamp = buffer.getLong();
-        ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(
-                Utils.utf8(field(buffer)),
-                partition == ABSENT ? null : partition,
-                timestamp == ABSENT ? null : timestamp,
-                field(buffer),
-                field(buffer));
-        while (buffer.hasRemaining()) {
-            record.headers().add(Utils.utf8(field(buffer)), field(buffer));
-        }
-        return record;
+    public static ProducerRecord<byte[], byte[]> decode(byte[] bytes, String table, long id) {
+        return read(new FieldReader(
+                ByteBuffer.wrap(bytes),
+                defect -> new DamagedDataException(
+                        "the row with id " + id + " of " + table,
+                        defect,
+                        "Later rows wait. Restore the column 'content', or save a copy of the row and delete it")));
     }
 
-    private static byte @Nullable [] field(ByteBuffer buffer) {
-        return Utils.getNullableSizePrefixedArray(buffer);
+    static ProducerRecord<byte[], byte[]> read(FieldReader fields) {
+        fields.readByte("format version", VERSION, VERSION);
+        int partition = fields.readInt("partition", ABSENT);
+        long timestamp = fields.readLong("timestamp", ABSENT, Long.MAX_VALUE);
+        ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(
+                fields.readText("topic"),
+                partition == ABSENT ? null : partition,
+                timestamp == ABSENT ? null : timestamp,
+                fields.readNullableBytes("key"),
+                fields.readNullableBytes("value"));
+        while (fields.hasRemaining()) {
+            record.headers().add(fields.readText("header key"), fields.readNullableBytes("header value"));
+        }
+        return record;
     }
 }
