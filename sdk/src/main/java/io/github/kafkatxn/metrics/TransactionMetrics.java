@@ -238,6 +238,12 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
         meters.deadLetters.increment();
     }
 
+    @Deprecated
+    @Override
+    public void onDeadLetter(int lane, TopicPartition partition, long offset, TxnError error) {
+        meters.deadLetters.increment();
+    }
+
     @Override
     public void onTransformRetry(int lane, TopicPartition partition, long offset, Throwable cause) {
         meters.retries.get(Operation.TRANSFORM).increment();
@@ -291,6 +297,18 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
     @Override
     public void onPossibleDuplicates(int lane, int records, TxnError error) {
         meters.possibleDuplicates.increment(records);
+    }
+
+    @Deprecated
+    @Override
+    public void onRewind(int lane, TxnError error, Map<TopicPartition, Long> positions) {
+        meters.transactionRetries.get(error.category()).increment();
+    }
+
+    @Deprecated
+    @Override
+    public void onProducerRebuilt(int lane, String transactionalId, TxnError error) {
+        meters.recreatedProducers.increment();
     }
 
     /** Removes the meters from the registry. Close the producers and processors first. Later events have no effect. */

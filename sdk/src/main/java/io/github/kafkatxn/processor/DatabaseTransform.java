@@ -8,8 +8,7 @@ import org.apache.kafka.common.config.ConfigException;
 
 /**
  * A transform that changes a database exactly once for each record. Applications use {@code JdbcTransform} of the
- * module {@code kafka-txn-jdbc}. Implement this interface only to support another kind of database. Later versions can
- * add methods to this interface and to {@link DatabaseTransaction}.
+ * module {@code kafka-txn-jdbc}. Implement this interface only to support another kind of database.
  *
  * <p>One database transaction contains the changes of some consecutive records, their outputs, and the position after
  * them. If Kafka delivers one of these records again, the processor sends the stored outputs and does not call the

@@ -2,9 +2,7 @@ package io.github.kafkatxn.processor;
 
 import java.util.Locale;
 
-/**
- * The delivery guarantee of a processor. It depends on the features of the cluster. Later versions can add constants.
- */
+/** The delivery guarantee of a processor. It depends on the features of the cluster. */
 public enum Guarantee {
     /**
      * The outputs of a record become visible once. Their transaction also contains the offset or the acknowledgement of

@@ -1,5 +1,8 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.Map;
@@ -19,14 +22,22 @@ import org.apache.kafka.common.TopicPartition;
  */
 public interface ProcessorListener {
 
-    /** The outcome of a commit that was in doubt. Later versions can add constants. */
+    /** The outcome of a commit that was in doubt. */
     enum Settlement {
         /** The broker answered a repeated commit. */
         COMMITTED_ON_RETRY,
         /** A new producer ended the transaction, and the committed offsets show that it was committed. */
         COMMITTED,
         /** A new producer ended the transaction, and the committed offsets show that it was not committed. */
-        NOT_COMMITTED
+        NOT_COMMITTED;
+
+        /**
+         * Another name for {@link #COMMITTED_ON_RETRY}.
+         *
+         * @deprecated Use that constant.
+         */
+        @Deprecated
+        public static final Settlement REPEATED = COMMITTED_ON_RETRY;
     }
 
     /**
@@ -91,7 +102,21 @@ public interface ProcessorListener {
      * @param cause the exception of the last attempt. If this processor has made no attempt, for example at
      *     {@code maxDeliveries}, an exception that names the reason
      */
-    default void onDeadLetter(int lane, TopicPartition partition, long offset, Throwable cause) {}
+    default void onDeadLetter(int lane, TopicPartition partition, long offset, Throwable cause) {
+        onDeadLetter(lane, partition, offset, ErrorClassifier.classify(Operation.TRANSFORM, cause, Condition.USABLE));
+    }
+
+    /**
+     * The default of {@link #onDeadLetter(int, TopicPartition, long, Throwable)} calls this method.
+     *
+     * @param lane number of the lane
+     * @param partition the partition of the input record
+     * @param offset its offset
+     * @param error the reason
+     * @deprecated Override that method.
+     */
+    @Deprecated
+    default void onDeadLetter(int lane, TopicPartition partition, long offset, TxnError error) {}
 
     /**
      * A transform has failed and will be called again for the same record. Not called for an outage, or for a batch of
@@ -160,7 +185,9 @@ public interface ProcessorListener {
      * @param error the reason
      * @param records how many input records it had
      */
-    default void onTransactionRetry(int lane, TxnError error, int records) {}
+    default void onTransactionRetry(int lane, TxnError error, int records) {
+        onRewind(lane, error, Map.of());
+    }
 
     /**
      * After a failure or a lost connection, a lane has replaced a producer by a new one with the same transactional id.
@@ -169,7 +196,9 @@ public interface ProcessorListener {
      * @param transactionalId the id
      * @param error the reason for the replacement
      */
-    default void onProducerRecreated(int lane, String transactionalId, TxnError error) {}
+    default void onProducerRecreated(int lane, String transactionalId, TxnError error) {
+        onProducerRebuilt(lane, transactionalId, error);
+    }
 
     /**
      * A lane has found out whether a transaction in doubt was committed.
@@ -199,4 +228,26 @@ public interface ProcessorListener {
      * @param error why
      */
     default void onPossibleDuplicates(int lane, int records, TxnError error) {}
+
+    /**
+     * The default of {@link #onTransactionRetry} calls this method.
+     *
+     * @param lane number of the lane
+     * @param error the reason
+     * @param positions empty, because the lane sends the outputs again from memory
+     * @deprecated Override that method.
+     */
+    @Deprecated
+    default void onRewind(int lane, TxnError error, Map<TopicPartition, Long> positions) {}
+
+    /**
+     * The default of {@link #onProducerRecreated} calls this method.
+     *
+     * @param lane number of the lane
+     * @param transactionalId the id
+     * @param error the reason
+     * @deprecated Override that method.
+     */
+    @Deprecated
+    default void onProducerRebuilt(int lane, String transactionalId, TxnError error) {}
 }

@@ -2,18 +2,20 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.error.ErrorBuilder;
+import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a processor has stopped. Later versions can add components to this record.
+ * Why a processor has stopped.
  *
  * @param kind the kind of reason
  * @param message what happened, and what to change before the next start
@@ -21,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
 
-    /** Kinds of reasons. Later versions can add constants. */
+    /** Kinds of reasons. */
     public enum Kind {
         /**
          * The application called {@code stop} or {@code close}, the JVM shuts down, or a thread of the processor was
@@ -47,7 +49,23 @@ public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
          */
         GAVE_UP,
         /** An {@link Error}, or another exception that the processor does not expect; see the cause. */
-        UNEXPECTED
+        UNEXPECTED;
+
+        /**
+         * Another name for {@link #DUPLICATE_INSTANCE_NAME}.
+         *
+         * @deprecated Use that constant.
+         */
+        @Deprecated
+        public static final Kind FENCED = DUPLICATE_INSTANCE_NAME;
+
+        /**
+         * Another name for {@link #DUPLICATE_GROUP_INSTANCE_ID}.
+         *
+         * @deprecated Use that constant.
+         */
+        @Deprecated
+        public static final Kind DUPLICATE_INSTANCE = DUPLICATE_GROUP_INSTANCE_ID;
     }
 
     static StopReason of(Kind kind, String message) {
@@ -109,6 +127,23 @@ public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
     /** {@return whether the application, a signal or an interrupt has requested the stop} */
     public boolean isRequested() {
         return kind == Kind.REQUESTED;
+    }
+
+    /**
+     * {@return the cause and the message, as an error with the action {@code STOP}} Its operation is {@code TRANSFORM}
+     * for a poison record, and otherwise {@code INIT}. It does not say whether a commit is in doubt.
+     *
+     * @deprecated Use {@link #cause()} and {@link #message()}.
+     */
+    @Deprecated
+    public Optional<TxnError> error() {
+        boolean poison = kind == Kind.POISON_RECORD;
+        Operation operation = poison ? Operation.TRANSFORM : Operation.INIT;
+        return cause.map(thrown -> {
+            ErrorCategory category = ErrorClassifier.classify(operation, thrown, Condition.USABLE)
+                    .category();
+            return new TxnError(operation, category, Action.STOP, thrown, Map.of(), false, poison, message, "");
+        });
     }
 
     /** {@return the kind and the message} */

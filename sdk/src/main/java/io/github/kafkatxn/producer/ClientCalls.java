@@ -52,6 +52,10 @@ final class ClientCalls implements AutoCloseable {
                         .build());
     }
 
+    Retry.EventPublisher retryEvents() {
+        return retry.getEventPublisher();
+    }
+
     /**
      * Makes a call once.
      *

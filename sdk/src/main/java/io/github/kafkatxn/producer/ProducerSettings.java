@@ -157,11 +157,12 @@ public final class ProducerSettings {
     }
 
     /** {@return how calls are repeated within their timeout} */
-    RetryConfig retry() {
+    public RetryConfig retry() {
         return retry;
     }
 
-    List<TransactionListener> listeners() {
+    /** {@return the listeners, in the order in which they were added} */
+    public List<TransactionListener> listeners() {
         return listeners;
     }
 

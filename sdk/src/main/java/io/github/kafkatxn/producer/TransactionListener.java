@@ -15,7 +15,7 @@ import java.util.Optional;
  */
 public interface TransactionListener {
 
-    /** How a transaction ended, as far as this producer knows. Later versions can add constants. */
+    /** How a transaction ended, as far as this producer knows. */
     enum Outcome {
         /** The coordinator has committed the transaction. */
         COMMITTED,
@@ -28,10 +28,7 @@ public interface TransactionListener {
         ABANDONED
     }
 
-    /**
-     * How input offsets were added to a transaction, and the reason if not by topic id. Later versions can add
-     * constants.
-     */
+    /** How input offsets were added to a transaction, and the reason if not by topic id. */
     enum OffsetsPath {
         /** By topic id: TxnOffsetCommit version 6 (KIP-1319). */
         TOPIC_IDS,

@@ -15,6 +15,7 @@ import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import io.github.resilience4j.core.IntervalFunction;
+import io.github.resilience4j.retry.Retry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -254,6 +255,21 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
         } catch (RuntimeException e) {
             return TxnResult.failure(noPartitions(c, topic, e));
         }
+    }
+
+    /**
+     * {@return the events of repeated calls}
+     *
+     * @throws IllegalStateException before {@link #init()}
+     * @deprecated Use {@link TransactionListener#onRetry}.
+     */
+    @Deprecated
+    public Retry.EventPublisher retryEvents() {
+        ProducerCore<K, V> current = core;
+        if (current == null) {
+            throw new IllegalStateException("call init() before retryEvents()");
+        }
+        return current.calls.retryEvents();
     }
 
     /**

@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  */
 public sealed interface BatchResult {
 
-    /** Consumers see all records of the batch. Later versions can add components to this Java record. */
+    /** Consumers see all records of the batch. */
     record Committed() implements BatchResult {}
 
     /**

@@ -4,7 +4,7 @@ package io.github.kafkatxn.result;
  * The category of a failure (KIP-1050).
  *
  * <p>Use the {@link Action} to decide what to do next. The category is not enough, because a usable and an unusable
- * producer can throw the same exception. Later versions can add constants if Kafka adds categories.
+ * producer can throw the same exception.
  */
 public enum ErrorCategory {
     /** A temporary error of the cluster or the network. */

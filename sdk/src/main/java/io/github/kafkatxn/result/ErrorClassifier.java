@@ -14,7 +14,7 @@ import java.util.Map;
  */
 public final class ErrorClassifier {
 
-    /** The state of the producer when the call failed. Later versions can add constants. */
+    /** The state of the producer when the call failed. */
     public enum Condition {
         /** The producer has not initialised its transactional id yet. */
         NEW,

@@ -1,6 +1,6 @@
 package io.github.kafkatxn.result;
 
-/** The call or processing step that failed. Later versions can add constants. */
+/** The call or processing step that failed. */
 public enum Operation {
     /** Creating the client and {@code initTransactions}. */
     INIT("init"),

@@ -1,15 +1,14 @@
 package io.github.kafkatxn.result;
 
 /**
- * A problem that the preflight check of a processor has found in the cluster. Later versions can add components to this
- * record.
+ * A problem that the preflight check of a processor has found in the cluster.
  *
  * @param severity whether the processor can work despite the problem
  * @param message names the topic, ACL or setting, and says what to change
  */
 public record PreflightProblem(Severity severity, String message) {
 
-    /** The effect of a problem on the processor. Later versions can add constants. */
+    /** The effect of a problem on the processor. */
     public enum Severity {
         /** The processor will stop, unless the problem ends in time, for example because a broker creates the topic. */
         ERROR,

@@ -1,12 +1,12 @@
 package io.github.kafkatxn.result;
 
+import io.github.kafkatxn.internal.error.ErrorBuilder;
 import java.util.Map;
 import java.util.Objects;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * A failed call: its category, the action that the caller must take, and the exception. Later versions can add
- * components to this record.
+ * A failed call: its category, the action that the caller must take, and the exception.
  *
  * @param operation the call or step that failed
  * @param category the category of KIP-1050
@@ -59,9 +59,72 @@ public record TxnError(
         partitions = Map.copyOf(partitions);
     }
 
+    /**
+     * Creates an error whose next step is part of its description.
+     *
+     * @param operation the call that failed
+     * @param category the category of KIP-1050
+     * @param action the action that the caller must take
+     * @param cause the exception
+     * @param partitions the failure of each partition
+     * @param inDoubt whether the transaction may have been committed
+     * @param recordLevel whether one record has caused the failure
+     * @param message the description and the next step
+     * @deprecated Pass the description and the next step separately.
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public TxnError(
+            Operation operation,
+            ErrorCategory category,
+            Action action,
+            Throwable cause,
+            Map<TopicPartition, Throwable> partitions,
+            boolean inDoubt,
+            boolean recordLevel,
+            String message) {
+        this(operation, category, action, cause, partitions, inDoubt, recordLevel, message, "");
+    }
+
     /** {@return the description, followed by the next step} */
     public String message() {
-        return description + " Next: " + nextStep;
+        return nextStep.isEmpty() ? description : description + " Next: " + nextStep;
+    }
+
+    /**
+     * {@return a copy with other failures of partitions}
+     *
+     * @param failures the failure of each partition
+     * @deprecated Use the constructor.
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public TxnError withPartitions(Map<TopicPartition, Throwable> failures) {
+        return ErrorBuilder.from(this).partitions(failures).build();
+    }
+
+    /**
+     * {@return a copy with another cause}
+     *
+     * @param first the exception
+     * @deprecated Use the constructor.
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public TxnError withCause(Throwable first) {
+        return ErrorBuilder.from(this).cause(first).build();
+    }
+
+    /**
+     * {@return a copy with a longer description}
+     *
+     * @param detail a sentence to append
+     * @deprecated Use the constructor.
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public TxnError withDetail(String detail) {
+        return ErrorBuilder.from(this).detail(detail).build();
     }
 
     /** {@return the message} */

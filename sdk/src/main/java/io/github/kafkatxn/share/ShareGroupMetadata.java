@@ -3,7 +3,7 @@ package io.github.kafkatxn.share;
 import java.util.Objects;
 
 /**
- * Identifies a member of a share group. Immutable. Later versions can add components to this record.
+ * Identifies a member of a share group. Immutable.
  *
  * @param groupId the id of the share group
  * @param memberId the id of the member

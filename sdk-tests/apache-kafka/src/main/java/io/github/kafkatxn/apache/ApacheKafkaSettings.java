@@ -2,6 +2,8 @@ package io.github.kafkatxn.apache;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -24,6 +26,7 @@ public final class ApacheKafkaSettings {
     private final Map<String, String> users;
     private final Map<String, String> brokerProperties;
     private final Map<String, Object> clientProperties;
+    private final List<String> jvmOptions;
 
     private ApacheKafkaSettings(Builder builder) {
         brokers = builder.brokers;
@@ -37,6 +40,7 @@ public final class ApacheKafkaSettings {
         users = Map.copyOf(builder.users);
         brokerProperties = Map.copyOf(builder.brokerProperties);
         clientProperties = Map.copyOf(builder.clientProperties);
+        jvmOptions = List.copyOf(builder.jvmOptions);
     }
 
     int brokers() {
@@ -84,6 +88,10 @@ public final class ApacheKafkaSettings {
         return clientProperties;
     }
 
+    List<String> jvmOptions() {
+        return jvmOptions;
+    }
+
     /**
      * False if the topic {@code __transaction_state} needs more replicas than there are brokers: Kafka can never create
      * it then.
@@ -100,6 +108,7 @@ public final class ApacheKafkaSettings {
         private static final int MAX_HEAP_MIB = 65_536;
         private static final Duration MIN_START_TIMEOUT = Duration.ofSeconds(1);
         private static final Duration MAX_START_TIMEOUT = Duration.ofMinutes(30);
+        private static final Pattern JVM_OPTION = Pattern.compile("-\\S.*");
         private static final Pattern USER_NAME = Pattern.compile("[A-Za-z0-9_-]{1,64}");
         private static final Pattern PASSWORD = Pattern.compile("[\\x21-\\x7e&&[^\"\\\\]]{1,64}");
 
@@ -114,6 +123,7 @@ public final class ApacheKafkaSettings {
         private final Map<String, String> users = new TreeMap<>();
         private final Map<String, String> brokerProperties = new TreeMap<>();
         private final Map<String, Object> clientProperties = new TreeMap<>();
+        private final List<String> jvmOptions = new ArrayList<>();
 
         Builder() {}
 
@@ -196,6 +206,23 @@ public final class ApacheKafkaSettings {
          */
         public Builder longBrokerSessionTimeout() {
             return brokerProperty("broker.session.timeout.ms", "120000");
+        }
+
+        /**
+         * The same as {@link #longBrokerSessionTimeout}.
+         *
+         * @deprecated Use that method.
+         */
+        @Deprecated
+        @SuppressWarnings("InlineMeSuggester")
+        public Builder fencedLate() {
+            return longBrokerSessionTimeout();
+        }
+
+        /** Adds an option to the JVMs of the nodes, for example {@code -Xss2m}. */
+        public Builder jvmOption(String option) {
+            jvmOptions.add(SettingChecks.matching("jvmOption", option, JVM_OPTION));
+            return this;
         }
 
         /**

@@ -8,7 +8,8 @@ import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Responses that a {@link Relay} holds back. Thread-safe. */
-public final class HeldResponses implements AutoCloseable {
+@SuppressWarnings("deprecation")
+public final class HeldResponses implements HeldAnswers {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final ApiKeys api;
@@ -28,6 +29,7 @@ public final class HeldResponses implements AutoCloseable {
      *
      * @throws AssertionError if there is none within 60 seconds
      */
+    @Override
     public void await() {
         try {
             if (!firstHeld.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {

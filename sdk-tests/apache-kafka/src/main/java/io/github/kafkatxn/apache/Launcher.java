@@ -129,6 +129,7 @@ final class Launcher {
                 command.add("-XX:+UseTransparentHugePages");
             }
         }
+        command.addAll(settings.jvmOptions());
         command.add(Startup.LOG_OPTION);
         return command;
     }

@@ -41,6 +41,17 @@ public final class Relay {
         return responses;
     }
 
+    /**
+     * The same as {@link #holdResponses}.
+     *
+     * @deprecated Use that method.
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public HeldAnswers holdAnswers(ApiKeys api, String clientId) {
+        return holdResponses(api, clientId);
+    }
+
     /** Accepts clients for the broker with this port. Returns the port for the clients. */
     int listen(int brokerPort) {
         try {

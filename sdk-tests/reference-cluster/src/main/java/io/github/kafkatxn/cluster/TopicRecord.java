@@ -4,7 +4,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record of a topic, decoded as UTF-8 text. Later versions can add components.
+ * A record of a topic, decoded as UTF-8 text.
  *
  * @param partition the partition
  * @param offset the offset

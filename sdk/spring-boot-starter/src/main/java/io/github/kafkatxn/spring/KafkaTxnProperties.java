@@ -11,7 +11,6 @@ import org.springframework.boot.convert.DurationUnit;
 
 /**
  * The properties {@code kafka-txn.*}. An unknown property in a configuration file fails the start of the application.
- * Later versions can add components to this record and its nested records.
  *
  * @param processors Settings of each processor, by the name of its ProcessorDefinition bean.
  * @param pool Settings of the TransactionPool bean.

@@ -16,8 +16,7 @@ import org.springframework.boot.convert.DurationUnit;
 
 /**
  * The properties {@code kafka-txn.processors.<bean>.*}. If a property is not set, the value of the
- * {@link ProcessorDefinition} or the default of {@link ProcessorBuilder} applies. Later versions can add components to
- * this record.
+ * {@link ProcessorDefinition} or the default of {@link ProcessorBuilder} applies.
  *
  * @param groupId Id of the group, and prefix of the transactional ids. Defaults to spring.application.name, a dot, and
  *     the name of the bean.

@@ -7,8 +7,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of one processor in this instance. Each start resets all values. Later versions can add components to this
- * record.
+ * A snapshot of one processor in this instance. Each start resets all values.
  *
  * @param state the state
  * @param stopReason the kind and message of the {@code StopReason} if the processor has failed, otherwise null
@@ -32,7 +31,7 @@ public record ProcessorStatus(
         Map<String, Long> positions,
         List<PreflightProblem> preflight) {
 
-    /** The states of a processor. Later versions can add constants. */
+    /** The states of a processor. */
     public enum State {
         /** The processor waits for the brokers or for its topics. */
         STARTING,
@@ -47,7 +46,7 @@ public record ProcessorStatus(
     }
 
     /**
-     * An outage of a system that a transform needs. Later versions can add components to this record.
+     * An outage of a system that a transform needs.
      *
      * @param since when it started
      * @param cause class and message of its first exception, and of the root cause

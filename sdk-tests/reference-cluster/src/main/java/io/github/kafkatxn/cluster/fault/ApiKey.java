@@ -139,4 +139,13 @@ public enum ApiKey {
     public short id() {
         return id;
     }
+
+    static ApiKey of(int id) {
+        for (ApiKey key : values()) {
+            if (key.id == id) {
+                return key;
+            }
+        }
+        throw new IllegalArgumentException("the reference cluster does not support the API key " + id);
+    }
 }
