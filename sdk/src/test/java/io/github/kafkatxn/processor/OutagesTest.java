@@ -83,8 +83,6 @@ class OutagesTest {
                 new SQLException("canceling statement due to lock timeout", "55P03"),
                 new SQLException("column amount does not exist", "42703"),
                 new SQLException("nextval: reached maximum value of sequence", "2200H"),
-                new SQLException("table does not have a replica identity and publishes updates", "55000"),
-                new SQLException("cached plan must not change result type", "0A000"),
                 new SQLException("canceling statement due to statement timeout", "57014"),
                 new SQLException("terminating connection due to idle-in-transaction timeout", "25P03"),
                 new SQLException("terminating connection due to transaction timeout", "25P04"),
@@ -152,8 +150,6 @@ class OutagesTest {
                         new JedisDataException("BUSYKEY Target key name already exists.")))
                 .noneMatch(OutageExceptions::isOutage);
         assertThat(OutageExceptions.isOutage(new SQLException("duplicate key", "23505")))
-                .isFalse();
-        assertThat(OutageExceptions.isOutage(new SQLException("insufficient data left in message", "08P01")))
                 .isFalse();
         assertThat(OutageExceptions.isOutage(new IllegalStateException("UNAVAILABLE")))
                 .isFalse();

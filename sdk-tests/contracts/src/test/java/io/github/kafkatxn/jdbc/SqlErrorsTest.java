@@ -21,7 +21,6 @@ class SqlErrorsTest {
         "running with the --read-only option, HY000, 1290, false",
         "Query execution was interrupted (max_statement_time exceeded), 70100, 1969, false",
         "could not open file, 58P01, 0, false",
-        "could not extend file \"base/5/16384\": Disk quota exceeded, XX000, 0, false",
         "type order_status does not exist, 42704, 0, false",
         "there is no unique or exclusion constraint matching the ON CONFLICT specification, 42P10, 0, false",
         "Sequence not found, 90036, 90036, false",
@@ -34,6 +33,18 @@ class SqlErrorsTest {
 
         assertThat(SqlErrors.isTemporary(thrown)).isTrue();
         assertThat(SqlErrors.isConflict(thrown)).isEqualTo(conflict);
+    }
+
+    @Test
+    void anErrorOfTheFileSystemWithoutItsOwnStateDoesNotBlameTheRecord() throws Exception {
+        Class<?> fields = Class.forName("org.postgresql.util.ServerErrorMessage");
+        Object quota = fields.getConstructor(String.class)
+                .newInstance("CXX000\0Mkonnte Datei nicht erweitern\0Fmd.c\0Rmdextend\0");
+        Object thrown = Class.forName("org.postgresql.util.PSQLException")
+                .getConstructor(fields)
+                .newInstance(quota);
+
+        assertThat(SqlErrors.isTemporary((SQLException) thrown)).isTrue();
     }
 
     @Test
@@ -71,6 +82,7 @@ class SqlErrorsTest {
             quoteCharacter = '"',
             value = {
                 "Unknown column 'NaN' in 'field list', 42S22",
+                "Unbekanntes Tabellenfeld 'Infinity' in VALUES, 42S22",
                 "record r is not assigned yet, 55000",
                 "parse error - invalid geometry, XX000"
             })

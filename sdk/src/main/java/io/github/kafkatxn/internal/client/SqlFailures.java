@@ -7,12 +7,17 @@ import java.sql.SQLRecoverableException;
 import java.sql.SQLTransientConnectionException;
 import java.sql.SQLTransientException;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
  * The failures of a database that a record does not cause. The methods ignore the causes of an exception. MySQL stands
  * for MariaDB too; both report many failures with a general SQL state, so only their error codes identify them.
+ *
+ * <p>Servers translate their messages, so no rule may depend on their words. If a state of PostgreSQL has several
+ * meanings, the {@link PostgresOrigin} decides.
  */
 public final class SqlFailures {
     private static final List<String> UNAVAILABLE_STATES = List.of(
@@ -73,25 +78,29 @@ public final class SqlFailures {
     /** A missing schema, function or permission, or a broken view or trigger. */
     private static final Set<Integer> MYSQL_MIGRATION_CODES = Set.of(1044, 1049, 1142, 1143, 1305, 1356, 1370, 1449);
 
-    /** PostgreSQL reports these failures with an SQL state that a record can cause too. */
-    private static final List<String> MIGRATION_MESSAGES = List.of(
-            "INSERT has more expressions than target columns",
-            "cached plan must not change result type",
-            "does not have a replica identity");
+    /** A record can cause these states too, but not in these routines of PostgreSQL. */
+    private static final Map<String, String> MIGRATION_ROUTINES = Map.of(
+            "42601", "transformInsertRow", // an INSERT has the wrong number of values
+            "0A000", "RevalidateCachedQuery", // the columns of a prepared statement have changed
+            "55000", "CheckCmdReplicaIdentity"); // a published table has no replica identity
 
-    /** These errors have one of the states above, although the values of a record can cause them. */
-    private static final List<String> RECORD_MESSAGES = List.of(
-            "row-level security",
-            "operator does not exist",
-            "insufficient data left in message", // a NUL character in the SQL text
-            "Unknown column 'NaN'", // the drivers of MySQL write these values of a double into the SQL text
-            "Unknown column 'Infinity'");
+    /** In these routines of PostgreSQL, the values of a record can cause one of the states above. */
+    private static final Map<String, String> RECORD_ROUTINES = Map.of(
+            "42501", "ExecWithCheckOptions", // row-level security rejects the row
+            "42883", "op_error"); // no operator accepts the type of a value
+
+    /** The source files with which PostgreSQL reads and writes tables, temporary files and its logs. */
+    private static final Set<String> STORAGE_FILES =
+            Set.of("md.c", "fd.c", "buffile.c", "slru.c", "xlog.c", "sync.c", "relmapper.c");
+
+    /** The drivers of MySQL write these values of a double into the SQL text. The server quotes them as a column. */
+    private static final Pattern NOT_A_NUMBER = Pattern.compile("'(NaN|Infinity)'");
 
     private SqlFailures() {}
 
     /** {@return whether the same statement can succeed later, perhaps after a migration} */
     static boolean isOutage(SQLException e) {
-        return (isUnavailable(e) || isConflict(e) || needsMigration(e)) && !hasMessage(e, RECORD_MESSAGES);
+        return (isUnavailable(e) || isConflict(e) || needsMigration(e)) && !isCausedByValue(e);
     }
 
     /**
@@ -104,7 +113,8 @@ public final class SqlFailures {
         return (hasState(e, UNAVAILABLE_STATES) && !isFromStreamParameter(e))
                 || hasMySqlCode(e, MYSQL_UNAVAILABLE_CODES)
                 // PostgreSQL has no state for some errors of the file system. Extensions use XX000 for invalid values.
-                || (hasState(e, List.of("XX000")) && hasMessage(e, List.of(" file \"")))
+                || (hasState(e, List.of("XX000"))
+                        && STORAGE_FILES.contains(PostgresOrigin.of(e).file()))
                 || (e instanceof SQLTransientException && !isUnknownToDriver(e))
                 || e instanceof SQLNonTransientConnectionException
                 || e instanceof SQLRecoverableException
@@ -135,7 +145,15 @@ public final class SqlFailures {
     private static boolean needsMigration(SQLException e) {
         return hasState(e, MIGRATION_STATES)
                 || hasMySqlCode(e, MYSQL_MIGRATION_CODES)
-                || (hasState(e, List.of("42601", "0A000", "55000")) && hasMessage(e, MIGRATION_MESSAGES));
+                || hasRoutine(e, MIGRATION_ROUTINES);
+    }
+
+    private static boolean isCausedByValue(SQLException e) {
+        return hasRoutine(e, RECORD_ROUTINES)
+                // PostgreSQL cannot parse a request with a NUL character in the SQL text.
+                || (hasState(e, List.of("08P01")) && PostgresOrigin.of(e).file().equals("pqformat.c"))
+                || (hasState(e, List.of("42S22"))
+                        && NOT_A_NUMBER.matcher(String.valueOf(e.getMessage())).find());
     }
 
     /**
@@ -172,7 +190,8 @@ public final class SqlFailures {
         return hasState(e, List.of("HY000", "42000")) && codes.contains(e.getErrorCode());
     }
 
-    private static boolean hasMessage(SQLException e, List<String> parts) {
-        return parts.stream().anyMatch(String.valueOf(e.getMessage())::contains);
+    private static boolean hasRoutine(SQLException e, Map<String, String> routinesByState) {
+        String routine = routinesByState.get(String.valueOf(e.getSQLState()));
+        return routine != null && routine.equals(PostgresOrigin.of(e).routine());
     }
 }
