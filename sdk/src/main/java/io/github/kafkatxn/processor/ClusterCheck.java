@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.internal.preflight.ClusterIds;
 import io.github.kafkatxn.internal.share.ShareCapability;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
@@ -22,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks before the start that the topics exist, and that the cluster supports what a share group needs. All lanes of a
- * processor share it. Thread-safe.
+ * Checks before the start that all clients use one cluster, that the topics exist, and that the cluster supports what a
+ * share group needs. All lanes of a processor share it. Thread-safe.
  */
 final class ClusterCheck {
     /** A topic may be created a little later than the processor is started. */
@@ -59,6 +60,11 @@ final class ClusterCheck {
             return null;
         }
         try {
+            ClusterIds.mismatch(
+                            cluster.client(), settings.consumerProperties, settings.producer.properties(), cluster::get)
+                    .ifPresent(problem -> {
+                        throw new ConfigException(problem);
+                    });
             requireTopics();
             guarantee = settings.shareGroup ? shareGuarantee() : Guarantee.EXACTLY_ONCE;
             return null;

@@ -3,11 +3,16 @@ package io.github.kafkatxn.processor;
 import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.client.ClientCreationException;
 import io.github.kafkatxn.internal.error.ErrorBuilder;
+import io.github.kafkatxn.internal.wire.RefusedMember;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
@@ -27,6 +32,10 @@ final class FailureBackoff {
     private static final Duration WRONG_TYPE_INTERVAL = Duration.ofSeconds(15);
 
     private final Lane lane;
+
+    /** Shared by all lanes, and guarded by itself. */
+    private final AccessRefusals refusals;
+
     private final WarningLimiter warnings = new WarningLimiter();
     private boolean hasSucceeded;
     private int failures;
@@ -34,7 +43,8 @@ final class FailureBackoff {
     private long lastFailure;
     private long wrongTypeAt = System.nanoTime() - WRONG_TYPE_INTERVAL.toNanos();
 
-    FailureBackoff(Lane lane) {
+    FailureBackoff(Lane lane, AccessRefusals refusals) {
+        this.refusals = refusals;
         this.lane = lane;
     }
 
@@ -60,6 +70,10 @@ final class FailureBackoff {
         }
         Duration pause = next();
         if (failingFor().compareTo(lane.settings.giveUpAfter) > 0) {
+            if (AccessRefusals.isRefusal(error.cause())) {
+                lane.stop(StopReason.of(error));
+                return Duration.ZERO;
+            }
             String suspect = error.cause() instanceof ClientCreationException
                     ? "the plugins of the client and the files that its properties name"
                     : "the brokers and any other system that this error names";
@@ -107,9 +121,35 @@ final class FailureBackoff {
             // If the same settings have worked before, the cause is probably temporary, such as a replaced key store.
             return !hasSucceeded;
         }
-        return error.action() == Action.STOP
-                && (error.category() == ErrorCategory.INVALID_CONFIGURATION
-                        || !(error.cause() instanceof KafkaException));
+        return error.action() == Action.STOP && (isMisconfigured(error) || !(error.cause() instanceof KafkaException));
+    }
+
+    /** {@return whether a person has to change something; false for a refusal that may still end by itself} */
+    boolean isMisconfigured(TxnError error) {
+        synchronized (refusals) {
+            return error.category() == ErrorCategory.INVALID_CONFIGURATION
+                    && !refusals.tolerate(error.cause(), System.nanoTime());
+        }
+    }
+
+    /**
+     * If the brokers have refused a consumer, waits until they would accept a new one, or the processor stops.
+     *
+     * @param failure why the lane has closed the consumer
+     * @param memberId empty if the consumer has not joined the group
+     */
+    void awaitAccess(KafkaException failure, String memberId) throws InterruptedException {
+        if (!AccessRefusals.isRefusal(failure)) {
+            return;
+        }
+        Settings settings = lane.settings;
+        RefusedMember member = new RefusedMember(
+                settings.consumerProperties(lane.number), settings.shareGroup, settings.routes.keySet(), memberId);
+        Optional<KafkaException> refusal;
+        do {
+            refusal = member.leaveAndCheckAccess();
+        } while (refusal.isPresent()
+                && waitBeforeRetry(ErrorClassifier.classify(Operation.POLL, refusal.get(), Condition.USABLE)));
     }
 
     /**
@@ -149,7 +189,7 @@ final class FailureBackoff {
         TxnError error =
                 unknown ? reason : ErrorBuilder.from(reason).inDoubt(false).build();
         Duration pause = backoffAfter(error);
-        if (isPermanent(error)) {
+        if (lane.isStopping() && isPermanent(error)) {
             // No further attempt can succeed, so the stop must not wait for one.
             lane.commits.close();
         }
@@ -207,6 +247,24 @@ final class FailureBackoff {
     synchronized void idleSince(long nanoTime) {
         if (failures > 0 && nanoTime - lastFailure > 0 && lane.hasConnectedProducers()) {
             firstFailure += System.nanoTime() - nanoTime;
+        }
+    }
+
+    /** The lane has connected and checked the cluster. */
+    void started() {
+        succeeded();
+        synchronized (refusals) {
+            refusals.started(System.nanoTime());
+        }
+    }
+
+    /** The lane has committed a transaction. */
+    void committed(TransactionContents batch) {
+        succeeded();
+        if (!batch.records.isEmpty()) {
+            synchronized (refusals) {
+                refusals.committedRecords();
+            }
         }
     }
 

@@ -5,7 +5,6 @@ import io.github.kafkatxn.processor.StartOffsets.Reason;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
-import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
@@ -44,6 +43,7 @@ import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnreleasedInstanceIdException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -463,14 +463,17 @@ final class GroupInput implements Input, ConsumerRebalanceListener {
             return;
         }
         boolean ofInstance = e instanceof FencedInstanceIdException || e instanceof UnreleasedInstanceIdException;
-        if (error.category() == ErrorCategory.INVALID_CONFIGURATION && !ofInstance) {
+        if (lane.backoff.isMisconfigured(error) && !ofInstance) {
             lane.stop(StopReason.of(error));
             return;
         }
         lane.backoff.waitBeforeNewClient(error);
         if (!(e instanceof RetriableException) && !lane.isStopping()) {
             drop(List.copyOf(queues.keySet()));
-            consumer.close(CloseOptions.timeout(SHORT_TIMEOUT));
+            // If the brokers refuse the login, close throws that exception again.
+            Utils.closeQuietly(() -> consumer.close(CloseOptions.timeout(SHORT_TIMEOUT)), "consumer");
+            ConsumerGroupMetadata last = member;
+            lane.backoff.awaitAccess(e, last == null ? "" : last.memberId());
             consumer = open();
         }
     }

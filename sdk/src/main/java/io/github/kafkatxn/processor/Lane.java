@@ -57,7 +57,7 @@ final class Lane {
     final CommitQueue commits;
     final TransformQueue transforms;
     final FailedRecordTracker failures;
-    final FailureBackoff backoff = new FailureBackoff(this);
+    final FailureBackoff backoff;
     final AdminQueries cluster;
     final ClusterCheck check;
     final OutputTopics outputTopics;
@@ -86,6 +86,7 @@ final class Lane {
         this.stop = processor.stop;
         this.cluster = processor.cluster;
         this.check = processor.check;
+        this.backoff = new FailureBackoff(this, processor.refusals);
         this.commits = new CommitQueue(settings.commitInterval, () -> Math.max(settings.lanes, RUNNING.get()));
         this.transforms = new TransformQueue(settings, commits);
         this.failures = new FailedRecordTracker(this);
@@ -161,7 +162,7 @@ final class Lane {
             if (connected.await(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
                 TxnError error = check.check();
                 if (error == null) {
-                    backoff.succeeded();
+                    backoff.started();
                     notifyListeners(listener -> listener.onStarted(number, guarantee()));
                     return true;
                 }
@@ -293,7 +294,7 @@ final class Lane {
 
     /** After a commit, resets the back-off, wakes the workers, and notifies the listeners. */
     void committed(TransactionContents batch) {
-        backoff.succeeded();
+        backoff.committed(batch);
         transforms.wakeWorkers();
         int dead = 0;
         for (BufferedRecord record : batch.records) {

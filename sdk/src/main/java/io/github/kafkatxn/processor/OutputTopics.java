@@ -2,7 +2,6 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.processor.StopReason.Kind;
-import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
@@ -198,7 +197,7 @@ final class OutputTopics implements AutoCloseable {
             throw new TxnException(error);
         } else if (error != null) {
             // Most other errors are temporary: the lane may be replacing the producer right now.
-            if (error.category() == ErrorCategory.INVALID_CONFIGURATION) {
+            if (lane.backoff.isMisconfigured(error)) {
                 lane.stop(StopReason.of(error));
             }
             requireExists(topic, error.cause());
@@ -230,7 +229,7 @@ final class OutputTopics implements AutoCloseable {
         try {
             exists = lane.cluster.missingTopic(Set.of(topic)) == null;
         } catch (TopicAuthorizationException e) {
-            // partitionsFor will fail with the same error, which stops the processor.
+            // partitionsFor will fail with the same error, and its caller decides whether to stop.
             exists = true;
         } catch (InvalidTopicException e) {
             throw e;

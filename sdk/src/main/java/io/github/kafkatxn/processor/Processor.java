@@ -37,6 +37,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     final StopSignal stop;
     final AdminQueries cluster;
     final ClusterCheck check;
+    final AccessRefusals refusals;
     final List<Lane> lanes;
 
     /** Held while a lane creates a consumer. Kafka runs one login at a time; a stop waits only for the running one. */
@@ -51,6 +52,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
         this.stop = new StopSignal(settings.shutdownTimeout);
         this.cluster = new AdminQueries(settings, stop);
         this.check = new ClusterCheck(settings, cluster);
+        this.refusals = new AccessRefusals(settings.giveUpAfter);
         this.openLanes = new AtomicInteger(settings.lanes);
         this.lanes = IntStream.range(0, settings.lanes)
                 .mapToObj(number -> new Lane(this, number))
@@ -89,7 +91,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
                 settings.groupId,
                 settings.shareGroup,
                 id,
-                settings.producer.transactionTimeout());
+                settings.producer.transactionTimeout(),
+                settings.producer.properties());
         List<PreflightProblem> problems =
                 Preflight.check(settings.adminProperties(id, timeout), needs, settings.renamedGroups, timeout);
         if (!problems.isEmpty()) {

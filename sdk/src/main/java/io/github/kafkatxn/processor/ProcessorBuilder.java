@@ -306,6 +306,9 @@ public final class ProcessorBuilder<P extends Processor> {
      * The default is 365 days. In a consumer group, {@code resume()} restarts this time for each waiting record. So
      * does a rebalance that revokes its partition.
      *
+     * <p>If the brokers refuse the login or a permission of a processor that has worked, it waits for this time, but at
+     * most 5 minutes.
+     *
      * <p>The processor compares the waiting time with this limit only after a failed attempt. So the stop can come
      * later, especially if each attempt takes long.
      *

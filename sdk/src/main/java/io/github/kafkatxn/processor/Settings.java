@@ -28,7 +28,6 @@ import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /** The checked settings of a processor. Immutable. */
 final class Settings {
@@ -235,15 +234,6 @@ final class Settings {
                         || "consumer".equalsIgnoreCase((String) parsed.get(ConsumerConfig.GROUP_PROTOCOL_CONFIG)),
                 "partition.assignment.strategy must name at least one class, or must not be set");
         ProducerSettings producer = producer(builder);
-        Object servers = builder.consumerProperties.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG);
-        Object producerServers = builder.producerProperties.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG);
-        if (!Objects.equals(servers, producerServers)) {
-            LoggerFactory.getLogger(Processor.class)
-                    .warn(
-                            "The consumers connect to {} and the producers to {}. Both must belong to the same cluster, or no transaction can commit",
-                            servers,
-                            producerServers);
-        }
         Duration longestInterval = producer.transactionTimeout().dividedBy(2);
         Duration interval = builder.commitInterval;
         require(

@@ -4,7 +4,6 @@ import io.github.kafkatxn.internal.client.AcknowledgementErrors;
 import io.github.kafkatxn.internal.client.Timeouts;
 import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.producer.Transaction;
-import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
@@ -43,6 +42,7 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -176,7 +176,8 @@ final class ShareInput implements Input {
             boolean canLimit = lane.check.canLimitAcquiredRecords();
             if (hasLeft || limitsRecords != canLimit) {
                 limitsRecords = canLimit;
-                replaceConsumer();
+                closeConsumer();
+                reopen();
             }
             long start = System.nanoTime();
             boolean idle = commits.size() == 0;
@@ -685,7 +686,7 @@ final class ShareInput implements Input {
 
     private void pollFailed(KafkaException e) throws InterruptedException {
         TxnError error = ErrorClassifier.classify(Operation.POLL, e, Condition.USABLE);
-        if (error.category() == ErrorCategory.INVALID_CONFIGURATION) {
+        if (lane.backoff.isMisconfigured(error)) {
             lane.stop(StopReason.of(error));
             return;
         }
@@ -699,12 +700,20 @@ final class ShareInput implements Input {
                                 + " records may not be delivered until the session of that consumer ends (45 s by default)",
                         lane);
             }
-            replaceConsumer();
+            String memberId =
+                    hasLeft ? "" : consumer.shareGroupMetadata().fold(ShareGroupMetadata::memberId, unknown -> "");
+            closeConsumer();
+            lane.backoff.awaitAccess(e, memberId);
+            reopen();
         }
     }
 
-    private void replaceConsumer() throws InterruptedException {
-        consumer.close(SHORT_TIMEOUT);
+    /** If the brokers refuse the login, {@code close} throws that exception after it has closed the consumer. */
+    private void closeConsumer() {
+        Utils.closeQuietly(() -> consumer.close(SHORT_TIMEOUT), "consumer");
+    }
+
+    private void reopen() throws InterruptedException {
         consumer = open();
         hasLeft = false;
     }

@@ -111,7 +111,7 @@ class LateCommitTest {
             processor.start();
             cluster.produce("in", null, "starts a transaction");
             cluster.awaitLagZero("late-commit", "in");
-            cluster.faults().on(ApiKey.INIT_PRODUCER_ID).answerWith(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+            cluster.faults().on(ApiKey.INIT_PRODUCER_ID).answerWith(Errors.INVALID_TRANSACTION_TIMEOUT);
             cluster.faults().on(ApiKey.END_TXN).closeAfterHandling();
 
             eventually("the warning").until(() -> {
@@ -119,8 +119,7 @@ class LateCommitTest {
                 return !log.lines("could not replace a producer").isEmpty();
             });
 
-            assertThat(log.lines("could not replace a producer").get(0))
-                    .contains("TransactionalIdAuthorizationException");
+            assertThat(log.lines("could not replace a producer").get(0)).contains("InvalidTxnTimeoutException");
         }
     }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
@@ -89,6 +90,7 @@ abstract class ProcessorAuthorizationContract extends ProcessorContract {
         CountDownLatch revocation = new CountDownLatch(1);
 
         ExactlyOnceProcessor processor = start(settings(topics, Protocol.CONSUMER)
+                .giveUpAfter(Duration.ofSeconds(2))
                 .on(topics.input(), topics.copyHeldAt("0:0005", transforming, revocation)));
         await(transforming);
         revoke(revoked, topics);

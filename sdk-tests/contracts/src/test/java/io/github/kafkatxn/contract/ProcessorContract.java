@@ -21,6 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -155,6 +156,13 @@ abstract class ProcessorContract extends TopicsContract {
         P processor = settings.build();
         processors.add(processor);
         return processor;
+    }
+
+    /** Waits for a condition. Fails at once if the processor stops. */
+    static void whileRunning(Processor processor, BooleanSupplier condition) {
+        eventually("progress of the processor")
+                .until(() -> processor.stopReason().isPresent() || condition.getAsBoolean());
+        assertThat(processor.stopReason()).isEmpty();
     }
 
     static StopReason awaitStop(Processor processor) {

@@ -59,7 +59,8 @@ public final class Preflight {
             String groupId,
             boolean shareGroup,
             String unusedTransactionalId,
-            Duration transactionTimeout) {}
+            Duration transactionTimeout,
+            Map<String, Object> producerProperties) {}
 
     private final Admin admin;
     private final Needs needs;
@@ -88,7 +89,7 @@ public final class Preflight {
         try {
             Admin admin = Bootstrap.create(adminProperties, () -> Admin.create(adminProperties));
             try {
-                return new Preflight(admin, needs, deadline).checkAll();
+                return new Preflight(admin, needs, deadline).checkAll(adminProperties);
             } finally {
                 admin.close(Duration.ZERO);
             }
@@ -103,7 +104,7 @@ public final class Preflight {
         }
     }
 
-    private List<PreflightProblem> checkAll() {
+    private List<PreflightProblem> checkAll(Map<String, Object> adminProperties) {
         // If this first request fails, all others would fail for the same reason.
         checkTransactionVersion();
         for (String topic : new TreeSet<>(needs.inputTopics())) {
@@ -116,6 +117,10 @@ public final class Preflight {
         }
         step("the group " + needs.groupId(), this::checkGroup);
         step("the transactional ids", this::checkTransactions);
+        step(
+                "the cluster of the producers",
+                () -> ClusterIds.mismatch(admin, adminProperties, needs.producerProperties(), this::get)
+                        .ifPresent(problem -> report(Severity.ERROR, problem)));
         return problems;
     }
 
