@@ -28,10 +28,12 @@
     <module>examples</module>
     <module>sdk/spring-boot-starter</module>
     <module>sdk-tests/standalone-cluster</module>
+    <module>sdk-tests/deprecated</module>
     <module>examples/bank</module>
     <module>sdk-tests/contracts</module>
     <module>sdk-tests/frameworks</module>
     <module>examples/spring-boot</module>
+    <module>sdk-tests/api</module>
   </modules>
 
   <properties>

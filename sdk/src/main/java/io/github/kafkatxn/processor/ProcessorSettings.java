@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * {@link ProcessorBuilder}. Immutable.
  *
  * @deprecated Use {@link ExactlyOnceProcessor#builder} or {@link ShareProcessor#builder}. The page {@code upgrade.md}
- *     lists the replacement of each setting.
+ *     lists the differences.
  */
 @Deprecated
 public final class ProcessorSettings {

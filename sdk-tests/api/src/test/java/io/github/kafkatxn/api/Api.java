@@ -1,0 +1,88 @@
+package io.github.kafkatxn.api;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The subjects of an API, such as types or meters, and the facts about each subject that programs rely on. A file has
+ * one line for each subject, followed by one indented line for each fact.
+ *
+ * <p>A version must keep each released subject and fact, and can add others. The opposite applies to a duty, which is a
+ * fact that demands code from the user: a released subject must not get a new one.
+ */
+final class Api {
+    private static final String DUTY = "users must ";
+    private static final String INDENT = "  ";
+
+    private final Map<String, Set<String>> subjects = new TreeMap<>();
+
+    void add(String subject, String... facts) {
+        subjects.computeIfAbsent(subject, absent -> new TreeSet<>()).addAll(List.of(facts));
+    }
+
+    void addDuty(String subject, String duty) {
+        add(subject, DUTY + duty);
+    }
+
+    /** Compares this API with {@code released/NAME.txt}. If nothing breaks, writes {@code target/released/NAME.txt}. */
+    void assertKeepsReleased(String name) throws IOException {
+        Path released = Path.of("released", name + ".txt");
+        Path next = Path.of("target").resolve(released);
+        Files.deleteIfExists(next);
+        List<String> breaks = breaksOf(read(released));
+        if (!breaks.isEmpty()) {
+            throw new AssertionError("This version breaks programs that rely on " + released
+                    + ". Keep the released form beside the new one, and deprecate it.\n" + String.join("\n", breaks));
+        }
+        Files.createDirectories(next.getParent());
+        write(next);
+    }
+
+    List<String> breaksOf(Api released) {
+        List<String> breaks = new ArrayList<>();
+        released.subjects.forEach((subject, before) -> {
+            Set<String> now = subjects.get(subject);
+            if (now == null) {
+                breaks.add(subject + " is missing");
+                return;
+            }
+            before.stream()
+                    .filter(fact -> !fact.startsWith(DUTY) && !now.contains(fact))
+                    .forEach(fact -> breaks.add(subject + " has lost: " + fact));
+            now.stream()
+                    .filter(fact -> fact.startsWith(DUTY) && !before.contains(fact))
+                    .forEach(fact -> breaks.add(subject + " has a new duty: " + fact));
+        });
+        return breaks;
+    }
+
+    static Api read(Path file) throws IOException {
+        Api api = new Api();
+        String subject = "";
+        for (String line : Files.readAllLines(file)) {
+            if (line.startsWith(INDENT)) {
+                api.add(subject, line.strip());
+            } else if (!line.isEmpty()) {
+                subject = line;
+                api.add(subject);
+            }
+        }
+        return api;
+    }
+
+    void write(Path file) throws IOException {
+        StringBuilder text = new StringBuilder();
+        subjects.forEach((subject, facts) -> {
+            text.append(subject).append('\n');
+            facts.forEach(fact -> text.append(INDENT).append(fact).append('\n'));
+        });
+        Files.writeString(file, text);
+    }
+}

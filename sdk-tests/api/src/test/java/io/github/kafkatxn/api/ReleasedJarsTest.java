@@ -1,0 +1,113 @@
+package io.github.kafkatxn.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.apache.ApacheKafka;
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.jdbc.Database;
+import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.spring.ProcessorDefinition;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The published jars keep their released signatures, and the local server keeps its flags. */
+class ReleasedJarsTest {
+    private static final Path CLUSTER_JAR = Path.of("../standalone-cluster/target/kafka-txn-cluster.jar");
+
+    /** One class of each artifact on the class path. */
+    private static final Map<String, Class<?>> ARTIFACTS = Map.of(
+            "kafka-txn-sdk", Processor.class,
+            "kafka-txn-jdbc", Database.class,
+            "kafka-txn-spring-boot-starter", ProcessorDefinition.class,
+            "kafka-txn-test", ReferenceCluster.class,
+            "kafka-txn-apache-kafka", ApacheKafka.class);
+
+    static Set<String> artifacts() {
+        return ARTIFACTS.keySet();
+    }
+
+    @ParameterizedTest
+    @MethodSource("artifacts")
+    void signatures(String artifact) throws Exception {
+        URL jar = ARTIFACTS.get(artifact).getProtectionDomain().getCodeSource().getLocation();
+        Signatures.of(Path.of(jar.toURI()), getClass().getClassLoader()).assertKeepsReleased(artifact);
+    }
+
+    @Test
+    void signaturesOfTheShadedCluster() throws Exception {
+        try (var loader = clusterLoader()) {
+            Signatures.of(CLUSTER_JAR, loader).assertKeepsReleased("kafka-txn-cluster");
+        }
+    }
+
+    @Test
+    void eachArtifactOfTheBomIsChecked() throws IOException {
+        var published = Pattern.compile("<artifactId>(kafka-txn-.*)</artifactId>")
+                .matcher(Files.readString(Path.of("../../sdk/bom/pom.xml")))
+                .results()
+                .map(match -> match.group(1));
+
+        assertThat(published)
+                .filteredOn(artifact -> !ARTIFACTS.containsKey(artifact))
+                .containsOnly("kafka-txn-bom", "kafka-txn-cluster");
+    }
+
+    @Test
+    void aSwitchOnTheActionNeedsNoDefault() {
+        assertThat(Action.values())
+                .as("the Javadoc of Action promises that no constant is added")
+                .hasSize(5);
+    }
+
+    /** Asks the picocli in the jar, because {@code --help} would omit a hidden flag. */
+    @Test
+    void serverFlags() throws Exception {
+        Api api = new Api();
+        try (var loader = clusterLoader()) {
+            Object command = loader.loadClass("io.github.kafkatxn.shaded.picocli.CommandLine")
+                    .getConstructor(Object.class)
+                    .newInstance(loader.loadClass("io.github.kafkatxn.standalone.ClusterCommand"));
+            for (Object option : (List<?>) get(get(command, "getCommandSpec"), "options")) {
+                for (String flag : (String[]) get(option, "names")) {
+                    api.add("kafka-txn-cluster", flag + " " + ((Class<?>) get(option, "type")).getSimpleName());
+                    if ((Boolean) get(option, "negatable")) {
+                        api.add("kafka-txn-cluster", flag + " is negatable");
+                    }
+                    if ((Boolean) get(option, "required")) {
+                        api.addDuty("kafka-txn-cluster", "set " + flag);
+                    }
+                }
+            }
+        }
+        api.assertKeepsReleased("server-flags");
+    }
+
+    private static Object get(Object target, String method) throws ReflectiveOperationException {
+        return target.getClass().getMethod(method).invoke(target);
+    }
+
+    /** Loads this project's classes only from the jar, and JUnit from the class path. */
+    private URLClassLoader clusterLoader() throws IOException {
+        ClassLoader libraries = new ClassLoader(getClass().getClassLoader()) {
+            @Override
+            protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+                if (name.startsWith("io.github.kafkatxn.")) {
+                    throw new ClassNotFoundException(name);
+                }
+                return super.loadClass(name, resolve);
+            }
+        };
+        return new URLClassLoader(new URL[] {CLUSTER_JAR.toRealPath().toUri().toURL()}, libraries);
+    }
+}
