@@ -103,3 +103,11 @@ groups:
         annotations:
           summary: The outbox of {{ $labels.job }} cannot send its records.
           description: Read the cause in /actuator/health or in the log. The records wait in the database.
+      - alert: KafkaTxnOutboxBehind
+        # Each instance reports the backlog of the whole table.
+        expr: max by (job) (kafka_txn_outbox_backlog_age_seconds) > 300
+        labels:
+          severity: warning
+        annotations:
+          summary: A record has waited in the outbox of {{ $labels.job }} for more than 5 minutes.
+          description: If the outbox is not blocked, the requests add rows faster than the relay sends them.

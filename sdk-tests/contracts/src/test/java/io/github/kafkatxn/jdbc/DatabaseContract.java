@@ -3,9 +3,14 @@ package io.github.kafkatxn.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.Topic;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -303,16 +308,81 @@ abstract class DatabaseContract {
     }
 
     @Test
-    void anOpenTransactionDoesNotDelayTheRelay() throws Exception {
-        Outbox outbox = shop.outbox(shop.database);
-        try (Connection slow = shop.pool.getConnection()) {
-            slow.setAutoCommit(false);
-            outbox.send(slow, shop.payments, "key", "slow");
-            shop.send(outbox, Shop.numbered("payment", 100));
-            shop.awaitEmpty("outbox");
-            slow.rollback();
+    void withIndependentTopicsOnlyTheTopicOfARejectedRowWaits() throws Exception {
+        Topic<String, String> compacted = shop.topic("compacted");
+        shop.create(compacted, 1, Map.of("cleanup.policy", "compact"));
+        Outbox outbox = shop.outbox(shop.database, builder -> builder.independentTopics(true));
+        shop.send(outbox, compacted, List.of("a", "b", "keyless", "c"), List.of("a", "b", "c"));
+        shop.send(outbox, List.of("other"));
+
+        assertThat(shop.valuesUntil(shop.payments, "other")).containsExactly("other");
+        assertThat(shop.valuesUntil(compacted, "b")).containsExactly("a", "b");
+        assertThat(outbox.failure().orElseThrow()).hasMessageContainingAll(compacted.name(), "the row with id 3 ");
+
+        shop.execute("DELETE FROM #outbox WHERE id = 3");
+        assertThat(shop.valuesUntil(compacted, "c")).containsExactly("a", "b", "c");
+        Shop.await(() -> outbox.failure().isEmpty());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE"})
+    void anOpenTransactionDoesNotDelayTheRelay(String isolation) throws Exception {
+        try (HikariDataSource pool = new HikariDataSource()) {
+            pool.setJdbcUrl(shop.pool.getJdbcUrl());
+            pool.setTransactionIsolation("TRANSACTION_" + isolation);
+            pool.setMaximumPoolSize(2);
+            try (Connection slow = pool.getConnection();
+                    Outbox outbox = shop.outbox(shop.database(pool))) {
+                slow.setAutoCommit(false);
+                outbox.send(slow, shop.payments, "key", "slow");
+                shop.send(outbox, Shop.numbered("payment", 100));
+                shop.awaitEmpty("outbox");
+                try (Connection ofRelay = pool.getConnection()) {
+                    assertThat(ofRelay.getTransactionIsolation()).isEqualTo(slow.getTransactionIsolation());
+                }
+                slow.rollback();
+            }
         }
         assertThat(shop.valuesUntil(shop.payments, "payment99")).hasSize(100);
+    }
+
+    @Test
+    void theRecordOfATenantReachesTheTableOfTheRelay() throws Exception {
+        String tenant = shop.name + "_tenant";
+        shop.execute("CREATE SCHEMA " + tenant);
+        shop.database.withTablePrefix(tenant + "." + shop.name + "_").createTables();
+        try (Connection connection = DriverManager.getConnection(shop.pool.getJdbcUrl())) {
+            shop.execute(
+                    connection,
+                    (new Sql(connection, "").product().equals("PostgreSQL") ? "SET search_path = " : "USE ") + tenant);
+            connection.setAutoCommit(false);
+            // The relay finds its table only after the first call of send has begun.
+            CountDownLatch sending = new CountDownLatch(1);
+            Outbox outbox = shop.outbox(shop.database(ObservedDataSource.of(shop.pool, step -> sending.await())));
+
+            outbox.send(ObservedDataSource.of(connection, step -> sending.countDown()), shop.payments, "key", "a");
+            outbox.send(connection, shop.payments, "key", "b");
+            connection.commit();
+        }
+
+        assertThat(shop.query("SELECT id FROM " + tenant + ".#outbox")).isEmpty();
+        assertThat(shop.valuesUntil(shop.payments, "b")).containsExactly("a", "b");
+    }
+
+    @Test
+    void theGaugesShowTheBacklogOfTheOutbox() throws Exception {
+        Outbox withoutRelay = shop.outbox(shop.database);
+        withoutRelay.close();
+        SimpleMeterRegistry meters = new SimpleMeterRegistry();
+        OutboxMetrics.register(withoutRelay, meters, Tags.empty());
+        Gauge rows = meters.get("kafka.txn.outbox.backlog.rows").gauge();
+        Gauge age = meters.get("kafka.txn.outbox.backlog.age").gauge();
+
+        shop.send(withoutRelay, List.of("a", "b"));
+        Shop.await(() -> rows.value() == 2 && age.value() > 0);
+
+        shop.outbox(shop.database);
+        Shop.await(() -> rows.value() == 0 && age.value() == 0);
     }
 
     /** Pays the order "a", and moves the offset of the group past the orders "b" and "c". */

@@ -19,6 +19,10 @@ final class ObservedDataSource {
         return observe(DataSource.class, real, observer);
     }
 
+    static Connection of(Connection real, Observer observer) {
+        return observe(Connection.class, real, observer);
+    }
+
     private static <T> T observe(Class<T> type, Object real, Observer observer) {
         return type.cast(Proxy.newProxyInstance(
                 Observer.class.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {

@@ -14,6 +14,8 @@ import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.CapturedLog;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.Topic;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -25,6 +27,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -481,13 +484,65 @@ class OutboxOnH2Test {
         assertThat(Shop.stopMessage(processor)).contains("schema.registry.url", "properties of the outbox");
     }
 
+    @Test
+    void theRelayNoticesThatTheDatabaseHasUndoneTheEndOfABatch() throws Exception {
+        AtomicBoolean saved = new AtomicBoolean();
+        AtomicBoolean restored = new AtomicBoolean();
+        Outbox outbox = shop.outbox(shop.database(ObservedDataSource.of(shop.pool, step -> {
+            if (!step.equals("after commit") || restored.get()) {
+                return;
+            }
+            boolean inBatch = !shop.query("SELECT 1 FROM #relay WHERE batch_id IS NOT NULL")
+                    .isEmpty();
+            if (inBatch && !saved.getAndSet(true)) {
+                shop.execute("CREATE TABLE #old_relay AS SELECT * FROM #relay");
+                shop.execute("CREATE TABLE #old_outbox AS SELECT * FROM #outbox");
+            } else if (!inBatch && saved.get()) {
+                shop.execute("MERGE INTO #relay SELECT * FROM #old_relay");
+                shop.execute("INSERT INTO #outbox OVERRIDING SYSTEM VALUE SELECT * FROM #old_outbox");
+                restored.set(true);
+            }
+        })));
+        shop.send(outbox, List.of("a"));
+        Shop.await(restored::get);
+        shop.send(outbox, List.of("b"));
+
+        assertThat(shop.valuesUntil(shop.payments, "b")).containsExactly("a", "b");
+    }
+
+    @Test
+    void aTakeoverFailsIfTheRowHasTheSameHeartbeatButAnotherBatch() throws Exception {
+        OutboxTables tables = new OutboxTables(new OutboxSchema(shop.database), shop.name);
+        OutboxTables.RelayRow beforeCrash = tables.relayRow();
+        shop.execute("UPDATE #relay SET batch_id = 'restored', batch_rows = '1', batch_offset = 0");
+
+        assertThat(tables.takeOver(beforeCrash)).isFalse();
+        assertThat(tables.takeOver(tables.relayRow())).isTrue();
+    }
+
+    @Test
+    void neitherARequestNorAGaugeWaitsForAConnectionOfThePool() throws Exception {
+        CountDownLatch free = new CountDownLatch(1);
+        Outbox outbox = shop.outbox(shop.database(ObservedDataSource.of(shop.pool, step -> free.await())));
+        SimpleMeterRegistry meters = new SimpleMeterRegistry();
+        OutboxMetrics.register(outbox, meters, Tags.empty());
+        try {
+            shop.send(outbox, List.of("a"));
+            assertThat(meters.get("kafka.txn.outbox.backlog.rows").gauge().value())
+                    .isNaN();
+        } finally {
+            free.countDown();
+        }
+        assertThat(shop.valuesUntil(shop.payments, "a")).containsExactly("a");
+    }
+
     /** After a failure a relay keeps nothing in memory, so it continues as another instance would. */
     @Test
     void aRelayFailsBetweenEveryTwoSteps() throws Exception {
         List<String> sent = new ArrayList<>();
         Outbox withoutRelay = shop.outbox(shop.database);
         withoutRelay.close();
-        for (int round = 0; round < 34; round++) {
+        for (int round = 0; round < 38; round++) {
             AtomicInteger stepsLeft = new AtomicInteger(round);
             sent.add("payment" + round);
             shop.send(withoutRelay, List.of("payment" + round));
@@ -500,7 +555,7 @@ class OutboxOnH2Test {
             shop.awaitEmpty("outbox");
             outbox.close();
         }
-        assertThat(shop.valuesUntil(shop.payments, "payment33")).isEqualTo(sent);
+        assertThat(shop.valuesUntil(shop.payments, "payment37")).isEqualTo(sent);
     }
 
     @ParameterizedTest

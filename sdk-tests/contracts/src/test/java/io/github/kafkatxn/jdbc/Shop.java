@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.admin.Admin;
@@ -114,8 +115,11 @@ final class Shop implements AutoCloseable {
     }
 
     Outbox outbox(Database target) {
-        Outbox outbox = Outbox.builder(target, servers, name)
-                .takeoverAfter(Duration.ofSeconds(3))
+        return outbox(target, builder -> builder);
+    }
+
+    Outbox outbox(Database target, UnaryOperator<Outbox.Builder> settings) {
+        Outbox outbox = settings.apply(Outbox.builder(target, servers, name).takeoverAfter(Duration.ofSeconds(3)))
                 .start();
         toClose.push(outbox::close);
         return outbox;

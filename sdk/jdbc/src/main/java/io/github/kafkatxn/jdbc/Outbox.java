@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link #send} inserts the record into a table of {@link Database#createTables()}. Each instance has a relay
  * thread. One relay at a time sends the rows to Kafka and deletes them. It tries again after every failure, and never
- * skips a record. If Kafka rejects one, all later records wait; see {@link #failure()}.
+ * skips a record. If Kafka rejects one, all later records wait; see {@link #failure()} and
+ * {@link Builder#independentTopics}. {@link OutboxMetrics} shows the backlog.
  *
  * <p>The records of one database transaction keep their order. They follow the records of all transactions that had
  * committed before the call of {@code send}. Consumers may see the first records of a transaction before the last ones.
@@ -29,16 +30,21 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class Outbox implements AutoCloseable {
+    final OutboxBacklog backlog;
     private final String name;
     private final Database database;
+    private final OutboxSchema schema;
     private final OutboxSerializer serializer;
     private final OutboxRelay relay;
 
     private Outbox(Builder builder, ProducerSettings producer) {
         this.name = producer.transactionalId();
         this.database = builder.database;
+        this.schema = new OutboxSchema(database);
+        this.backlog = new OutboxBacklog(name, schema);
         this.serializer = new OutboxSerializer(producer.properties());
-        this.relay = new OutboxRelay(database, producer, builder.pollInterval, builder.takeoverAfter);
+        this.relay = new OutboxRelay(
+                database, schema, producer, builder.pollInterval, builder.takeoverAfter, builder.independentTopics);
     }
 
     /**
@@ -60,6 +66,9 @@ public final class Outbox implements AutoCloseable {
      * Adds a record to a database transaction. Never waits for Kafka. The insert has a query timeout of 10 seconds; if
      * the database does not respond, only the socket timeout of its driver ends the wait. After an exception, roll the
      * transaction back. The timestamp of the record is the time at which the relay sends it.
+     *
+     * <p>The record goes to the table of the relay, whatever the current schema of the connection. If several schemas
+     * have such a table, a call just after the start waits up to 10 seconds for the relay to find its own.
      *
      * @param connection the open transaction of the application
      * @param topic the topic to write to
@@ -106,7 +115,7 @@ public final class Outbox implements AutoCloseable {
                             + " from DataSource.getConnection() does not join that transaction");
         }
         try {
-            new Sql(connection, database.tablePrefix)
+            schema.on(connection)
                     .update(
                             "INSERT INTO #outbox (topic_name, content) VALUES (?, ?)",
                             topic.name(),
@@ -157,6 +166,7 @@ public final class Outbox implements AutoCloseable {
         private final ProducerSettings.Builder producer;
         private Duration pollInterval = Duration.ofMillis(50);
         private Duration takeoverAfter = Duration.ofSeconds(15);
+        private boolean independentTopics;
 
         private Builder(Database database, String bootstrapServers, String name) {
             this.database = Objects.requireNonNull(database, "database");
@@ -216,6 +226,23 @@ public final class Outbox implements AutoCloseable {
         public Builder takeoverAfter(Duration time) {
             this.takeoverAfter =
                     inRange("takeoverAfter", time, Duration.ofSeconds(3), Duration.ofHours(1), "3 s to 1 hour");
+            return this;
+        }
+
+        /**
+         * Whether other topics continue while a topic is missing or rejects a record, default false. Each topic keeps
+         * its order, and the relay skips no record. But a record can then arrive long before an earlier record for
+         * another topic, even one of the same database transaction. The setting of the active relay applies.
+         *
+         * <p>{@link Outbox#failure()} names the waiting topics. The relay retries them in turn, at least 2 seconds
+         * after the last failed retry. An unavailable partition still delays all topics. The topic that you pass to
+         * {@code send} must exist, even if an interceptor replaces it.
+         *
+         * @param independent true for one order in each topic, false for one order across all topics
+         * @return this
+         */
+        public Builder independentTopics(boolean independent) {
+            this.independentTopics = independent;
             return this;
         }
 

@@ -3,6 +3,7 @@ package io.github.kafkatxn.jdbc;
 import io.github.kafkatxn.internal.client.FullHeap;
 import io.github.kafkatxn.internal.client.RecordParts;
 import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.jdbc.OutboxTables.Claim;
 import io.github.kafkatxn.jdbc.OutboxTables.RelayRow;
 import io.github.kafkatxn.jdbc.OutboxTables.ReplacedException;
 import io.github.kafkatxn.jdbc.internal.PositionGuard;
@@ -14,25 +15,21 @@ import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnResult;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.regex.Pattern;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
-import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.ApplicationRecoverableException;
-import org.apache.kafka.common.errors.InvalidTimestampException;
-import org.apache.kafka.common.errors.InvalidTopicException;
-import org.apache.kafka.common.errors.RecordTooLargeException;
-import org.apache.kafka.common.errors.TopicAuthorizationException;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -66,6 +63,9 @@ final class OutboxRelay {
     private final ProducerSettings settings;
     private final Duration pollInterval;
     private final Duration takeoverAfter;
+    private final boolean independentTopics;
+    private final SendFailures sendFailures;
+    private final HeldTopics held = new HeldTopics();
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Thread thread;
     private volatile @Nullable TransactionalProducer<byte[], byte[]> producer;
@@ -81,14 +81,22 @@ final class OutboxRelay {
     private int failures;
 
     /** The transactional id of the settings is the name of the outbox. */
-    OutboxRelay(Database database, ProducerSettings settings, Duration pollInterval, Duration takeoverAfter) {
+    OutboxRelay(
+            Database database,
+            OutboxSchema schema,
+            ProducerSettings settings,
+            Duration pollInterval,
+            Duration takeoverAfter,
+            boolean independentTopics) {
         this.name = settings.transactionalId();
         this.database = database;
-        this.tables = new OutboxTables(database, name);
+        this.tables = new OutboxTables(schema, name);
         this.positions = new PositionTopic(name, settings.properties());
         this.settings = PositionGuard.addTo(settings);
         this.pollInterval = pollInterval;
         this.takeoverAfter = takeoverAfter;
+        this.independentTopics = independentTopics;
+        this.sendFailures = new SendFailures(name, tables.table(), independentTopics);
         this.thread = new Thread(() -> FullHeap.survive(this::run), "kafka-txn-outbox " + name);
     }
 
@@ -147,6 +155,8 @@ final class OutboxRelay {
             if (takeOver(row, changed, takeoverAfter)) {
                 return row;
             }
+            // The active relay reports the topics that it holds.
+            held.clear();
             if (failure != null && (unsent.isEmpty() || !unsent.equals(tables.oldestId()))) {
                 failure = null;
             }
@@ -182,6 +192,7 @@ final class OutboxRelay {
     @SuppressWarnings("try") // The resource "ownership" exists only to call release().
     private boolean relay(RelayRow row) throws Exception {
         try (AutoCloseable ownership = tables::release;
+                TopicCheck topics = new TopicCheck(settings.properties());
                 var created = TransactionalProducer.create(
                         settings.toBuilder()
                                 .transactionalId(row.transactionalId())
@@ -197,7 +208,7 @@ final class OutboxRelay {
             if (previous != null) {
                 tables.endBatch(previous, positions.contains(previous, end, () -> closeTimeoutFailure != null));
             }
-            return sendUntilClosed(created, end);
+            return sendUntilClosed(created, topics, end);
         }
     }
 
@@ -213,53 +224,45 @@ final class OutboxRelay {
     /**
      * Starts with one row, and doubles the batch size. So if Kafka rejects a row, the retries send all earlier rows.
      *
-     * @return true if this method ends early, because the producer cannot begin a transaction. With transaction version
-     *     1, this happens after a lost connection
+     * @return true if this method ends early, because the producer cannot begin a transaction. This happens after a
+     *     rejected row, and with transaction version 1 after a lost connection
      */
-    private boolean sendUntilClosed(TransactionalProducer<byte[], byte[]> active, long end) throws Exception {
+    private boolean sendUntilClosed(TransactionalProducer<byte[], byte[]> active, TopicCheck topics, long end)
+            throws Exception {
         long offset = end;
         long lowestNext = end;
         int limit = 1;
-        long lastHeartbeat = System.nanoTime();
-        SortedMap<Long, ProducerRecord<byte[], byte[]>> records;
+        Deadline heartbeat = Deadline.in(HEARTBEAT);
         boolean closing = closed.getCount() == 0;
-        while (true) {
-            records = tables.oldest(limit);
-            if (!records.isEmpty()) {
-                // A repeated init sends no request. It only checks the state of the producer.
-                if (!active.init().isSuccess()) {
-                    requireNoCloseTimeout();
-                    return true;
+        // A repeated init sends no request. It only checks the state of the producer.
+        while (active.init().isSuccess()) {
+            if (heartbeat.hasPassed()) {
+                tables.heartbeat();
+                heartbeat = Deadline.in(HEARTBEAT);
+            }
+            Claim claim = tables.beginBatch(held.isRetrying() ? 1 : limit, held.firstIds(), offset)
+                    .orElse(null);
+            if (claim == null) {
+                held.sentUpTo(Long.MAX_VALUE);
+            } else if (independentTopics && holdMissingTopics(claim, topics)) {
+                tables.endBatch(claim.batch(), false);
+            } else {
+                OptionalLong position = send(active, claim);
+                if (position.isEmpty()) {
+                    break;
                 }
-                OutboxBatch batch = tables.beginBatch(records.keySet(), offset);
-                sending = records;
-                try {
-                    offset = commit(active, batch, records);
-                } finally {
-                    sending = null;
-                }
-                tables.endBatch(batch, true);
-                if (offset < lowestNext) {
-                    LOG.warn(
-                            "{}: the topic {}, in which the relay stores its position, has lost records or was created"
-                                    + " again. Check that it has cleanup.policy=compact and enough replicas. Without"
-                                    + " that policy, the relay cannot start again",
-                            name,
-                            name);
-                }
+                offset = position.getAsLong();
+                warnIfPositionsWereLost(offset, lowestNext);
                 lowestNext = offset + 1;
                 limit = Math.min(MAX_ROWS, limit * 2);
-            } else if (System.nanoTime() - lastHeartbeat > HEARTBEAT.toNanos()) {
-                tables.heartbeat();
-                lastHeartbeat = System.nanoTime();
             }
             if (failures > 0) {
                 LOG.info("{}: the relay continues after a failure", name);
                 failures = 0;
                 failure = null;
             }
-            if (closing && (records.isEmpty() || System.nanoTime() - closedAt > DRAIN_TIMEOUT.toNanos())) {
-                if (!records.isEmpty() && tables.oldestId().isPresent()) {
+            if (closing && (claim == null || System.nanoTime() - closedAt > DRAIN_TIMEOUT.toNanos())) {
+                if (claim != null && tables.oldestId().isPresent()) {
                     LOG.warn(
                             "{}: the outbox was closed, and {} still has rows. Another instance or the next start sends them",
                             name,
@@ -267,13 +270,66 @@ final class OutboxRelay {
                 }
                 return false;
             }
-            closing = isClosedWithin(records.isEmpty() ? pollInterval : Duration.ZERO);
+            closing = isClosedWithin(claim == null ? pollInterval : Duration.ZERO);
+            held.retryIfDue(System.nanoTime());
+        }
+        requireNoCloseTimeout();
+        return true;
+    }
+
+    private void warnIfPositionsWereLost(long offset, long lowestExpected) {
+        if (offset < lowestExpected) {
+            LOG.warn(
+                    "{}: the topic {}, in which the relay stores its position, has lost records or was created"
+                            + " again. Check that it has cleanup.policy=compact and enough replicas. Without"
+                            + " that policy, the relay cannot start again",
+                    name,
+                    name);
         }
     }
 
-    /** {@return the offset of the batch in the position topic} */
+    /** {@return whether a row of the batch must wait for its topic or partition} */
+    private boolean holdMissingTopics(Claim claim, TopicCheck topics) {
+        Set<String> missing = new HashSet<>();
+        claim.records().forEach((id, record) -> {
+            if (!missing.contains(record.topic())) {
+                topics.problemOf(record).ifPresent(problem -> {
+                    missing.add(record.topic());
+                    hold(record.topic(), id, sendFailures.ofRow(problem, id, record));
+                });
+            }
+        });
+        return !missing.isEmpty();
+    }
+
+    private void hold(String topic, long id, KafkaException reason) {
+        if (held.hold(topic, id, reason, System.nanoTime())) {
+            LOG.warn("{}: this relay cannot send the rows for the topic {}, and tries again", name, topic, reason);
+        }
+    }
+
+    /** Commits the batch in Kafka, and deletes its rows. Returns the result of {@link #commit}. */
+    private OptionalLong send(TransactionalProducer<byte[], byte[]> active, Claim claim) throws Exception {
+        OptionalLong position;
+        sending = claim.records();
+        try {
+            position = commit(active, claim.batch(), claim.records());
+        } finally {
+            sending = null;
+        }
+        if (position.isPresent()) {
+            tables.endBatch(claim.batch(), true);
+            held.sentUpTo(claim.records().lastKey());
+        }
+        return position;
+    }
+
+    /**
+     * {@return the offset of the batch in the position topic; empty if its row is held} In that case the next takeover
+     * ends the batch, as after every failure.
+     */
     @SuppressWarnings("FutureReturnValueIgnored") // The commit returns the failure.
-    private long commit(
+    private OptionalLong commit(
             TransactionalProducer<byte[], byte[]> active,
             OutboxBatch batch,
             SortedMap<Long, ProducerRecord<byte[], byte[]>> records)
@@ -291,20 +347,19 @@ final class OutboxRelay {
         Future<RecordMetadata> position =
                 PositionGuard.send(transaction, () -> positions.recordFor(transaction.transactionalId(), batch));
         TxnError error = transaction.commit().error().orElse(null);
-        if (error != null) {
-            if (error.cause() instanceof ApplicationRecoverableException) {
-                // If a takeover has fenced this producer, the heartbeat fails and reports the takeover.
-                tables.heartbeat();
-            }
-            throw new KafkaException(
-                    "Could not send " + describe(records) + ": " + error.description()
-                            + (records.size() == 1
-                                    ? adviceForRow(
-                                            error, records.values().iterator().next())
-                                    : " The relay retries with smaller batches. If one row fails, a later message names it."),
-                    error.cause());
+        if (error == null) {
+            return OptionalLong.of(position.get().offset());
         }
-        return position.get().offset();
+        if (error.cause() instanceof ApplicationRecoverableException) {
+            // If a takeover has fenced this producer, the heartbeat fails and reports the takeover.
+            tables.heartbeat();
+        }
+        KafkaException reason = sendFailures.ofBatch(error, records);
+        if (!independentTopics || !sendFailures.blamesRow(error, records)) {
+            throw reason;
+        }
+        hold(records.values().iterator().next().topic(), records.firstKey(), reason);
+        return OptionalLong.empty();
     }
 
     /** After its timeout, close() closes the producer. Each further send would log a misleading warning. */
@@ -314,70 +369,9 @@ final class OutboxRelay {
         }
     }
 
-    private String describe(SortedMap<Long, ProducerRecord<byte[], byte[]>> records) {
-        String rows = records.size() > 1 ? records.size() + " rows" : "the row with id " + records.firstKey();
-        return rows + " of " + tables.table() + " to the topics "
-                + records.values().stream()
-                        .map(ProducerRecord::topic)
-                        .distinct()
-                        .toList();
-    }
-
-    private String adviceForRow(TxnError error, ProducerRecord<byte[], byte[]> record) {
-        // KafkaProducer reports a missing topic or partition with the same timeout as unavailable brokers. The timeout
-        // may also be about the position topic.
-        String message = String.valueOf(error.cause().getMessage());
-        boolean missing =
-                message.matches("(?s).*[Tt]opic " + Pattern.quote(record.topic()) + " .*not present in metadata.*");
-        boolean ofTopic =
-                error.cause() instanceof TopicAuthorizationException || error.cause() instanceof InvalidTopicException;
-        if (!missing && !ofTopic && !error.recordLevel()) {
-            return "";
-        }
-        String change = error.cause() instanceof RecordTooLargeException
-                ? "Increase max.message.bytes of the topic."
-                : "If the rules of the topic are too strict, change them.";
-        if (missing && error.cause().getCause() instanceof UnknownTopicOrPartitionException) {
-            change = "If the name of the topic is correct, create the topic.";
-        } else if (missing) {
-            change =
-                    "Check that the brokers are running and respond within max.block.ms; if they are slower, increase it."
-                            + " If the record is correct, but its topic or partition does not exist, create the topic or add partitions.";
-        } else if (message.contains(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
-                || message.contains(ProducerConfig.BUFFER_MEMORY_CONFIG)) {
-            change = "Increase that property of the outbox in all instances.";
-        } else if (error.cause() instanceof TopicAuthorizationException denied) {
-            change = "Check that the topics " + denied.unauthorizedTopics() + " exist, and that the principal has the"
-                    + " ACL Write for them. If a topic is missing, but its name is correct, create it.";
-        } else if (error.cause() instanceof InvalidTopicException) {
-            change = "Kafka does not allow writes to this topic, for example because it is an internal topic.";
-        } else if (error.cause() instanceof InvalidTimestampException) {
-            change = "A timestamp must be in milliseconds since 1970. If the timestamp is correct, increase"
-                    + " message.timestamp.before.max.ms or message.timestamp.after.max.ms of the topic.";
-        }
-        if (isAboutPosition(error)) {
-            return " Kafka has rejected the record in which the relay stores its position, so do not delete rows. "
-                    + change;
-        }
-        if (error.cause() instanceof InvalidRecordException && record.key() == null) {
-            change = "This record has no key. If the topic is compacted, the record is wrong. Changing the topic to"
-                    + " cleanup.policy=delete is dangerous, because Kafka then deletes its records after retention.ms."
-                    + " If the topic is not compacted, check its other rules.";
-        }
-        return " All later rows wait. " + change
-                + " Delete the row only if its record is wrong or names the wrong topic, and save a copy first: the column 'content' contains"
-                + " the key and the value in a binary format. If you replace a deleted row with a corrected record, that record arrives"
-                + " after the later rows, even after those with the same key.";
-    }
-
-    private boolean isAboutPosition(TxnError error) {
-        return error.cause() instanceof TopicAuthorizationException denied
-                ? denied.unauthorizedTopics().contains(name)
-                : error.description().endsWith("The record belongs to the topic " + name + ".");
-    }
-
     private void failed(Throwable cause) {
         Throwable before = failure;
+        held.cancelRetry();
         failures++;
         failure = cause;
         if (closed.getCount() > 0 && !cause.toString().equals(String.valueOf(before))) {
@@ -386,7 +380,8 @@ final class OutboxRelay {
     }
 
     Optional<Throwable> failure() {
-        return Optional.ofNullable(closeTimeoutFailure != null ? closeTimeoutFailure : failure);
+        return Optional.ofNullable(closeTimeoutFailure != null ? closeTimeoutFailure : failure)
+                .or(held::failure);
     }
 
     private boolean isClosedWithin(Duration time) {
@@ -412,13 +407,14 @@ final class OutboxRelay {
             if (current != null) {
                 current.close(Duration.ofSeconds(1));
             }
-        } else if (failure != null) {
-            LOG.warn(
-                    "{}: the outbox was closed while its relay was failing. The next active relay sends the records"
-                            + " in {}. Last failure: {}",
-                    name,
-                    tables.table(),
-                    String.valueOf(failure));
+        } else {
+            failure()
+                    .ifPresent(last -> LOG.warn(
+                            "{}: the outbox was closed while its relay was failing. The next active relay sends the records"
+                                    + " in {}. Last failure: {}",
+                            name,
+                            tables.table(),
+                            last.toString()));
         }
     }
 
@@ -430,7 +426,7 @@ final class OutboxRelay {
                 + settings.properties().get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG)
                 + ") and the database respond, and that the data source has a free connection.";
         if (records != null) {
-            message += " This relay was sending " + describe(records)
+            message += " This relay was sending " + sendFailures.describe(records)
                     + ". If a topic or a partition does not exist, all later rows wait until you create it.";
         }
         return new KafkaException(last == null ? message : message + " Last failure: " + last, last);

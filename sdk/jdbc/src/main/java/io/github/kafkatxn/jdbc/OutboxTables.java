@@ -13,16 +13,25 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
-/** The statements of one relay. Only the thread of that relay uses it. */
+/**
+ * The statements of one relay. Only the thread of that relay uses it. After an exception, it must take over again.
+ *
+ * <p>A connection pool can hide a crash of the database between two transactions. So each step is one transaction,
+ * commits durably, and checks that the shared row is as the previous step has left it.
+ */
 final class OutboxTables {
-    private static final int MAX_BATCH_BYTES = 4 << 20;
-
-    private final Database database;
+    private final OutboxSchema schema;
     private final String name;
     private final String owner = UUID.randomUUID().toString();
+
+    /** The heartbeat that the previous step has stored. */
+    private long heartbeat;
+
+    private OutboxScan scan = new OutboxScan();
 
     /**
      * The row that all relays share.
@@ -38,18 +47,22 @@ final class OutboxTables {
             long heartbeat,
             @Nullable OutboxBatch batch) {}
 
+    /** A stored batch, and its records by their ids. */
+    record Claim(OutboxBatch batch, SortedMap<Long, ProducerRecord<byte[], byte[]>> records) {}
+
     /** Another relay has taken over. */
     static final class ReplacedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
     }
 
-    OutboxTables(Database database, String name) {
-        this.database = database;
+    OutboxTables(OutboxSchema schema, String name) {
+        this.schema = schema;
         this.name = name;
     }
 
     RelayRow relayRow() throws SQLException {
-        List<RelayRow> rows = database.inPlainTransaction(sql -> sql.query("SELECT * FROM #relay", this::relayRow));
+        schema.locate();
+        List<RelayRow> rows = schema.inTransaction(this::relayRows);
         if (rows.isEmpty()) {
             createRelayRow();
             return relayRow();
@@ -58,8 +71,8 @@ final class OutboxTables {
         if (!known.equals(name)) {
             throw new ConfigException("The table " + table() + " belongs to the outbox " + known
                     + ", but this outbox has the name " + name + ". If you have renamed the outbox, stop all instances"
-                    + " and run `DELETE FROM " + database.tablePrefix
-                    + "relay WHERE batch_id IS NULL`. If that deletes no"
+                    + " and run `DELETE FROM " + schema.table("relay")
+                    + " WHERE batch_id IS NULL`. If that deletes no"
                     + " row, start and stop the outbox as " + known
                     + ", and run the statement again. If you have not renamed it, use the name "
                     + known + ", or give this outbox another table prefix");
@@ -70,16 +83,20 @@ final class OutboxTables {
     private void createRelayRow() throws SQLException {
         try {
             // The random part separates outboxes that have the same name but different databases.
-            database.inPlainTransaction(sql -> sql.update(
+            schema.inTransaction(sql -> sql.update(
                     "INSERT INTO #relay (id, transactional_id, heartbeat) VALUES (1, ?, 0)",
                     name + "/" + UUID.randomUUID()));
         } catch (SQLException e) {
             // Another relay may have inserted the row at the same time.
-            if (database.inPlainTransaction(sql -> sql.query("SELECT 1 FROM #relay", row -> true))
+            if (schema.inTransaction(sql -> sql.query("SELECT 1 FROM #relay", row -> true))
                     .isEmpty()) {
                 throw e;
             }
         }
+    }
+
+    private List<RelayRow> relayRows(Sql sql) throws SQLException {
+        return sql.query("SELECT * FROM #relay", this::relayRow);
     }
 
     private RelayRow relayRow(ResultSet row) throws SQLException {
@@ -96,68 +113,78 @@ final class OutboxTables {
 
     /** Makes this relay the active one. Returns false if the row has changed meanwhile. */
     boolean takeOver(RelayRow seen) throws SQLException {
-        String update = "UPDATE #relay SET owner_id = ?, heartbeat = heartbeat + 1 WHERE heartbeat = ?";
-        return database.inPlainTransaction(sql -> sql.update(update, owner, seen.heartbeat())) == 1;
+        heartbeat = seen.heartbeat() + 1;
+        scan = new OutboxScan();
+        // After a crash of the database, the heartbeat can reach the same value with other contents.
+        String update = "UPDATE #relay SET owner_id = ?, heartbeat = heartbeat + 1"
+                + " WHERE heartbeat = ? AND transactional_id = ? AND COALESCE(batch_id, 'none') = ?";
+        String batch = seen.batch() == null ? "none" : seen.batch().id();
+        return schema.inTransaction(sql -> {
+            sql.requireDurableCommit();
+            return sql.update(update, owner, seen.heartbeat(), seen.transactionalId(), batch) == 1;
+        });
     }
 
     void heartbeat() throws SQLException {
-        database.inPlainTransaction(sql -> updateAsOwner(sql, "", owner));
+        schema.inTransaction(sql -> {
+            updateAsOwner(sql, "");
+            scan.settled.advance(sql);
+            return true;
+        });
     }
 
+    /** Keeps the stored batch, so it is safe in every state, also after a commit without a response. */
     void release() throws SQLException {
-        database.inPlainTransaction(sql -> updateAsOwner(sql, ", owner_id = NULL", owner));
-    }
-
-    /**
-     * {@return the oldest records by their ids} Reads the sizes first, because drivers load a whole result into memory.
-     */
-    SortedMap<Long, ProducerRecord<byte[], byte[]>> oldest(int limit) throws SQLException {
-        return database.inPlainTransaction(sql -> {
-            List<Long> ids = new ArrayList<>();
-            long bytes = 0;
-            String sizes = "SELECT id, OCTET_LENGTH(content) FROM #outbox ORDER BY id LIMIT ?";
-            for (var size : sql.query(sizes, row -> Map.entry(row.getLong(1), row.getLong(2)), limit)) {
-                if (bytes < MAX_BATCH_BYTES) {
-                    ids.add(size.getKey());
-                }
-                bytes += size.getValue();
-            }
-            SortedMap<Long, ProducerRecord<byte[], byte[]>> records = new TreeMap<>();
-            if (!ids.isEmpty()) {
-                sql.requireCommittedReads();
-                sql.query(
-                                "SELECT id, content FROM #outbox WHERE id IN (" + list(ids) + ")",
-                                row -> Map.entry(row.getLong(1), row.getBytes(2)))
-                        .forEach(row ->
-                                records.put(row.getKey(), RecordCodec.decode(row.getValue(), table(), row.getKey())));
-            }
-            return records;
+        schema.inTransaction(sql -> {
+            sql.requireDurableCommit();
+            return sql.update("UPDATE #relay SET heartbeat = heartbeat + 1, owner_id = NULL WHERE owner_id = ?", owner);
         });
     }
 
     Optional<Long> oldestId() throws SQLException {
-        return database
-                .inPlainTransaction(
-                        sql -> sql.query("SELECT id FROM #outbox ORDER BY id LIMIT 1", row -> row.getLong(1)))
+        return schema
+                .inTransaction(sql -> sql.query("SELECT id FROM #outbox ORDER BY id LIMIT 1", row -> row.getLong(1)))
                 .stream()
                 .findFirst();
     }
 
-    /** Stores which rows the next Kafka transaction contains. */
-    OutboxBatch beginBatch(Collection<Long> ids, long offset) throws SQLException {
-        OutboxBatch batch = new OutboxBatch(UUID.randomUUID().toString(), list(ids), offset);
-        database.inPlainTransaction(sql -> {
-            sql.requireDurableCommit();
-            return updateAsOwner(
-                    sql, ", batch_id = ?, batch_rows = ?, batch_offset = ?", batch.id(), batch.rows(), offset, owner);
+    /**
+     * Reads the oldest rows, and stores that the next Kafka transaction contains them. Between two transactions, a
+     * crash could undo the rows and give their ids to other rows.
+     *
+     * @param held for some topics, the id from which their rows must wait
+     * @return empty if there is no row to send
+     */
+    Optional<Claim> beginBatch(int limit, Map<String, Long> held, long offset) throws SQLException {
+        return schema.inTransaction(sql -> {
+            var records = records(sql, scan.oldest(sql, limit, held, System.nanoTime()));
+            if (records.isEmpty()) {
+                return Optional.empty();
+            }
+            OutboxBatch batch = new OutboxBatch(UUID.randomUUID().toString(), list(records.keySet()), offset);
+            updateAsOwner(sql, ", batch_id = ?, batch_rows = ?, batch_offset = ?", batch.id(), batch.rows(), offset);
+            scan.settled.batchStored(records.lastKey());
+            return Optional.of(new Claim(batch, records));
         });
-        return batch;
+    }
+
+    private SortedMap<Long, ProducerRecord<byte[], byte[]>> records(Sql sql, List<Long> ids) throws SQLException {
+        SortedMap<Long, ProducerRecord<byte[], byte[]>> records = new TreeMap<>();
+        if (!ids.isEmpty()) {
+            sql.requireCommittedReads();
+            sql.query(
+                            "SELECT id, content FROM #outbox WHERE id IN (" + list(ids) + ")",
+                            row -> Map.entry(row.getLong(1), row.getBytes(2)))
+                    .forEach(row ->
+                            records.put(row.getKey(), RecordCodec.decode(row.getValue(), table(), row.getKey())));
+        }
+        return records;
     }
 
     /** Deletes the rows of a batch if it is committed in Kafka. Otherwise they become part of the next batch. */
     void endBatch(OutboxBatch batch, boolean committed) throws SQLException {
-        database.inPlainTransaction(sql -> {
-            updateAsOwner(sql, ", batch_id = NULL, batch_rows = NULL, batch_offset = NULL", owner);
+        schema.inTransaction(sql -> {
+            updateAsOwner(sql, ", batch_id = NULL, batch_rows = NULL, batch_offset = NULL");
             return committed ? sql.update(delete(sql, batch.rows())) : 0;
         });
     }
@@ -171,16 +198,25 @@ final class OutboxTables {
     }
 
     String table() {
-        return database.tablePrefix + "outbox";
+        return schema.table("outbox");
     }
 
-    private static int updateAsOwner(Sql sql, String changes, Object... parameters) throws SQLException {
-        int changed =
-                sql.update("UPDATE #relay SET heartbeat = heartbeat + 1" + changes + " WHERE owner_id = ?", parameters);
-        if (changed == 0) {
+    private void updateAsOwner(Sql sql, String changes, Object... values) throws SQLException {
+        sql.requireDurableCommit();
+        List<Object> parameters = new ArrayList<>(List.of(values));
+        parameters.addAll(List.of(owner, heartbeat));
+        String update =
+                "UPDATE #relay SET heartbeat = heartbeat + 1" + changes + " WHERE owner_id = ? AND heartbeat = ?";
+        if (sql.update(update, parameters.toArray()) == 1) {
+            heartbeat++;
+        } else if (relayRows(sql).stream().anyMatch(row -> row.heartbeat() >= heartbeat)) {
             throw new ReplacedException();
+        } else {
+            throw new KafkaException(
+                    "The table " + schema.table("relay") + " has lost changes of this relay, for example"
+                            + " in a crash, a failover or a restore. The relay checks whether Kafka has the stored batch. If the"
+                            + " database has also lost later batches, the relay sends their rows again");
         }
-        return changed;
     }
 
     private static String list(Collection<Long> ids) {

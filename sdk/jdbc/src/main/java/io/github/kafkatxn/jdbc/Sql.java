@@ -29,6 +29,10 @@ record Sql(Connection connection, String tablePrefix) {
         return connection.getMetaData().getDatabaseProductName();
     }
 
+    boolean isPostgres() throws SQLException {
+        return product().equals("PostgreSQL");
+    }
+
     boolean isMySql() throws SQLException {
         return Set.of("MySQL", "MariaDB").contains(product());
     }
@@ -44,7 +48,7 @@ record Sql(Connection connection, String tablePrefix) {
      * of a transaction that a crash of the database can undo. Only PostgreSQL has such a setting for one transaction.
      */
     void requireDurableCommit() throws SQLException {
-        if (product().equals("PostgreSQL")) {
+        if (isPostgres()) {
             query(
                     "SELECT set_config('synchronous_commit', 'on', true)"
                             + " WHERE current_setting('synchronous_commit') = 'off'",
@@ -52,10 +56,29 @@ record Sql(Connection connection, String tablePrefix) {
         }
     }
 
+    /**
+     * Lowers the level SERIALIZABLE for this transaction, and must be its first call. At that level, a query of MySQL
+     * waits for uncommitted rows, and PostgreSQL aborts transactions because of the rows that they have read.
+     */
+    void avoidSerializable() throws SQLException {
+        if ((isPostgres() || isMySql())
+                && connection.getTransactionIsolation() == Connection.TRANSACTION_SERIALIZABLE) {
+            // A statement of the pool may have begun a transaction.
+            connection.commit();
+            if (isPostgres()) {
+                update("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
+            } else {
+                // With binlog_format=STATEMENT, MySQL rejects changes at READ COMMITTED.
+                update("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
+                // Otherwise, if the next statement fails, the level would apply to the next user of the connection.
+                update("START TRANSACTION");
+            }
+        }
+    }
+
     /** PostgreSQL never returns uncommitted rows, whatever the isolation level. */
     void requireCommittedReads() throws SQLException {
-        if (!product().equals("PostgreSQL")
-                && connection.getTransactionIsolation() == Connection.TRANSACTION_READ_UNCOMMITTED) {
+        if (!isPostgres() && connection.getTransactionIsolation() == Connection.TRANSACTION_READ_UNCOMMITTED) {
             throw new ConfigException(
                     "The data source has the isolation level READ UNCOMMITTED, so the outbox would send"
                             + " records of transactions that roll back. Set READ COMMITTED or a higher level");

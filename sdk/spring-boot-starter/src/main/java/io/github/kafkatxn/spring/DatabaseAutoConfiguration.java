@@ -2,8 +2,9 @@ package io.github.kafkatxn.spring;
 
 import io.github.kafkatxn.jdbc.Database;
 import io.github.kafkatxn.jdbc.Outbox;
+import io.github.kafkatxn.jdbc.OutboxMetrics;
 import io.github.kafkatxn.jdbc.internal.ManagedDataSources;
-import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.sql.SQLException;
 import java.util.Map;
@@ -113,6 +114,7 @@ public final class DatabaseAutoConfiguration {
                     .forEach(builder::property);
             return builder.pollInterval(outbox.pollInterval())
                     .takeoverAfter(outbox.takeoverAfter())
+                    .independentTopics(outbox.independentTopics())
                     .start();
         });
         started = created;
@@ -137,11 +139,7 @@ public final class DatabaseAutoConfiguration {
     @Bean
     @ConditionalOnProperty(OUTBOX_NAME)
     MeterBinder kafkaTxnOutboxMeter(@Qualifier(OUTBOX) ObjectProvider<Outbox> outbox) {
-        return registry -> Gauge.builder(
-                        "kafka.txn.outbox.failing",
-                        () -> outbox.getObject().failure().isPresent() ? 1 : 0)
-                .description("1 while the relay of this instance cannot send records")
-                .register(registry);
+        return registry -> OutboxMetrics.register(outbox.getObject(), registry, Tags.empty());
     }
 
     @Configuration(proxyBeanMethods = false)

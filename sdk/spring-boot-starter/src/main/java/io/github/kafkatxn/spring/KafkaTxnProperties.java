@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.convert.DurationUnit;
 
@@ -41,6 +42,7 @@ public record KafkaTxnProperties(
      * @param pollInterval How often the relay looks for new records while the table is empty.
      * @param takeoverAfter Time without progress after which another instance takes over the relay.
      * @param producerProperties Kafka properties that override spring.kafka.producer.
+     * @param independentTopics Whether other topics continue while a topic is missing or rejects a record.
      */
     public record Outbox(
             @Nullable String name,
@@ -49,7 +51,37 @@ public record KafkaTxnProperties(
             @DurationUnit(ChronoUnit.SECONDS) @DefaultValue("15s")
             Duration takeoverAfter,
 
-            @DefaultValue Map<String, String> producerProperties) {}
+            @DefaultValue Map<String, String> producerProperties,
+            @DefaultValue("false") boolean independentTopics) {
+
+        /**
+         * Creates the properties.
+         *
+         * @param name the name of the outbox, or null
+         * @param pollInterval the time between queries of an empty table
+         * @param takeoverAfter the time without progress before a takeover
+         * @param producerProperties the Kafka properties
+         * @param independentTopics whether each topic has its own order
+         */
+        @ConstructorBinding
+        public Outbox {}
+
+        /**
+         * Creates the properties of an outbox with one order across all topics.
+         *
+         * @param name the name of the outbox, or null
+         * @param pollInterval the time between queries of an empty table
+         * @param takeoverAfter the time without progress before a takeover
+         * @param producerProperties the Kafka properties
+         */
+        public Outbox(
+                @Nullable String name,
+                Duration pollInterval,
+                Duration takeoverAfter,
+                Map<String, String> producerProperties) {
+            this(name, pollInterval, takeoverAfter, producerProperties, false);
+        }
+    }
 
     /**
      * The properties {@code kafka-txn.pool.*}.

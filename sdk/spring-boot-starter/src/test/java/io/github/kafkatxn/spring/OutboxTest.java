@@ -293,6 +293,26 @@ class OutboxTest {
     }
 
     @Test
+    void withIndependentTopicsTheBacklogContainsOnlyTheRowsOfTheMissingTopic() {
+        application
+                .withPropertyValues("kafka-txn.outbox.independent-topics=true")
+                .run(context -> {
+                    var meters = new SimpleMeterRegistry();
+                    context.getBean(MeterBinder.class).bindTo(meters);
+                    Gauge rows = meters.get("kafka.txn.outbox.backlog.rows").gauge();
+                    Gauge age = meters.get("kafka.txn.outbox.backlog.age").gauge();
+
+                    send(context, shop.topic("missing"), "1");
+                    send(context, shop.orders, "2");
+
+                    eventually().until(() -> rows.value() == 1 && age.value() > 0);
+                    assertThat(Path.of("../../examples/spring-boot/deploy/alerts.yaml"))
+                            .content()
+                            .contains(age.getId().getName().replace('.', '_') + "_seconds");
+                });
+    }
+
+    @Test
     void theTimeoutsOfTemplatesDoNotFailTheStart() {
         application
                 .withPropertyValues(

@@ -1,0 +1,105 @@
+package io.github.kafkatxn.jdbc;
+
+import io.github.kafkatxn.internal.wire.Deadline;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the requests and the relay use the same tables, although connections may have different schemas, such as one
+ * for each tenant. The first connection on which the relay finds its table decides. Thread-safe.
+ */
+final class OutboxSchema {
+    private final Database database;
+
+    /** The table prefix with its schema, or null until the relay has found its table. */
+    private volatile @Nullable String prefix;
+
+    OutboxSchema(Database database) {
+        this.database = database;
+        this.prefix = database.tablePrefix.contains(".") ? database.tablePrefix : null;
+    }
+
+    /** {@return the name of a table, for messages} */
+    String table(String suffix) {
+        return database.tablePrefix + suffix;
+    }
+
+    /** Only the relay calls this, because a data source may choose the schema by the calling thread. */
+    void locate() throws SQLException {
+        if (prefix == null) {
+            prefix = database.inPlainTransaction(sql -> prefixIn(schemaOfTable(sql)));
+            synchronized (this) {
+                notifyAll();
+            }
+        }
+    }
+
+    /** Runs a transaction that neither waits for the requests nor conflicts with them. */
+    <T> T inTransaction(Sql.SqlFunction<Sql, T> work) throws SQLException {
+        return database.inPlainTransaction(sql -> {
+            sql.avoidSerializable();
+            return work.apply(on(sql.connection()));
+        });
+    }
+
+    /**
+     * {@return statements for the tables of the relay} Waits for {@link #locate} only if several schemas have the
+     * table, because the caller may hold the connection that the relay needs.
+     */
+    Sql on(Connection connection) throws SQLException {
+        String known = prefix;
+        if (known == null) {
+            List<String> schemas = schemasWithTable(new Sql(connection, database.tablePrefix));
+            known = schemas.size() > 1 ? awaitPrefix() : prefixIn(schemas);
+        }
+        return new Sql(connection, known);
+    }
+
+    private synchronized String awaitPrefix() throws SQLException {
+        Deadline.in(Duration.ofSeconds(Sql.TIMEOUT_SECONDS)).await(this, () -> prefix != null);
+        String known = prefix;
+        if (known == null) {
+            throw new SQLTransientConnectionException("Several schemas have a table " + table("outbox")
+                    + ", and the relay has not found its own yet. Check Outbox.failure(), and that the data source has"
+                    + " a free connection. Or put the schema before the table prefix, as in public.kafka_txn_");
+        }
+        return known;
+    }
+
+    private String prefixIn(List<String> schema) {
+        return schema.isEmpty() ? database.tablePrefix : schema.get(0) + "." + database.tablePrefix;
+    }
+
+    /** {@return the quoted schema in which this connection finds the table, if the database names it} */
+    private List<String> schemaOfTable(Sql sql) throws SQLException {
+        sql.query("SELECT 1 FROM #outbox WHERE 1 = 0", row -> true);
+        return schemas(sql, sql.isPostgres() ? " AND pg_table_is_visible(oid)" : " AND TABLE_SCHEMA = SCHEMA()");
+    }
+
+    private List<String> schemasWithTable(Sql sql) throws SQLException {
+        return schemas(sql, "");
+    }
+
+    private List<String> schemas(Sql sql, String condition) throws SQLException {
+        String table = table("outbox").toLowerCase(Locale.ROOT);
+        if (sql.isPostgres()) {
+            // Unlike INFORMATION_SCHEMA, pg_class also lists the tables that the role of a tenant may not use.
+            return sql.query(
+                    "SELECT relnamespace::regnamespace::text FROM pg_class WHERE relname = ?" + condition,
+                    row -> row.getString(1),
+                    table);
+        }
+        String quote = sql.isMySql() ? "`" : "\"";
+        return sql.query(
+                "SELECT TABLE_SCHEMA FROM INFORMATION_SCHEMA.TABLES WHERE TABLE_NAME IN (?, ?, ?)" + condition,
+                row -> quote + row.getString(1).replace(quote, quote + quote) + quote,
+                table("outbox"),
+                table,
+                table.toUpperCase(Locale.ROOT));
+    }
+}
