@@ -142,6 +142,12 @@
       <artifactId>docker-java-api</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
+      <version>3.5.11</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -158,7 +164,7 @@
 
   <profiles>
     <profile>
-      <!-- The drivers for OnMySqlTest. -->
+      <!-- The driver for OnMySqlTest with a jdbc:mysql: URL. -->
       <id>mysql</id>
       <activation>
         <property>
@@ -170,12 +176,6 @@
           <groupId>com.mysql</groupId>
           <artifactId>mysql-connector-j</artifactId>
           <version>9.7.0</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.mariadb.jdbc</groupId>
-          <artifactId>mariadb-java-client</artifactId>
-          <version>3.5.11</version>
           <scope>test</scope>
         </dependency>
       </dependencies>
