@@ -9,6 +9,7 @@ import io.github.kafkatxn.processor.Topic;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -23,6 +24,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -48,6 +50,14 @@ abstract class DatabaseContract {
         shop.assertPaid("a", "b", "c");
         assertThat(shop.valuesUntil(shop.deadLetters, "invalid")).containsExactly("bad", "invalid");
         shop.awaitEmpty("outputs");
+    }
+
+    @Test
+    void theDataOfTheReleasedVersionIsSentExactlyOnce(@TempDir Path folder) throws Exception {
+        try (UpgradedShop upgraded = new UpgradedShop(shop.pool, folder)) {
+            upgraded.assertProcessorContinues();
+            upgraded.assertOutboxContinues();
+        }
     }
 
     @Test

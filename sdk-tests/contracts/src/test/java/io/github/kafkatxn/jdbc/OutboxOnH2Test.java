@@ -514,7 +514,7 @@ class OutboxOnH2Test {
     void aTakeoverFailsIfTheRowHasTheSameHeartbeatButAnotherBatch() throws Exception {
         OutboxTables tables = new OutboxTables(new OutboxSchema(shop.database), shop.name);
         OutboxTables.RelayRow beforeCrash = tables.relayRow();
-        shop.execute("UPDATE #relay SET batch_id = 'restored', batch_rows = '1', batch_offset = 0");
+        shop.execute("UPDATE #relay SET batch_id = RANDOM_UUID(), batch_rows = '1', batch_offset = 0");
 
         assertThat(tables.takeOver(beforeCrash)).isFalse();
         assertThat(tables.takeOver(tables.relayRow())).isTrue();

@@ -7,7 +7,6 @@ import io.github.kafkatxn.cluster.internal.metadata.PartitionInfo;
 import io.github.kafkatxn.cluster.internal.metadata.TopicInfo;
 import io.github.kafkatxn.cluster.internal.net.ControllerThread;
 import io.github.kafkatxn.cluster.internal.net.LogHandover;
-import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,18 +18,14 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
-import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterArchive {
     private static final String FILE = "kafka-txn-cluster.data";
-    private static final int FORMAT = 2;
+    static final int FORMAT = 2;
     private static final int REPLICAS = 3;
 
     /** The folders that this JVM has locked. Closing a second channel of a lock file would release its lock. */
@@ -136,33 +131,20 @@ final class ClusterArchive {
             loaded = true;
             return;
         }
-        try (DataInputStream in = new DataInputStream(new GZIPInputStream(Files.newInputStream(file)))) {
-            int format = in.readInt();
-            if (format != FORMAT) {
-                throw new IllegalArgumentException(file + " is from another version (format " + format
-                        + "): use that version, or delete the file");
-            }
-            int producerIds = Math.toIntExact(in.readLong());
-            controller.call(decide -> decide.takeProducerIds(producerIds));
-            for (int groups = in.readInt(); groups > 0; groups--) {
-                String group = in.readUTF();
-                Map<String, String> configs = readConfigs(in);
-                controller.call(decide -> {
-                    decide.setGroupConfigs(group, configs);
-                    return true;
-                });
-            }
-            for (int topics = in.readInt(); topics > 0; topics--) {
-                TopicInfo topic = readTopic(in, nodes);
-                controller.call(decide -> {
-                    decide.restoreTopic(topic);
-                    return true;
-                });
-            }
-            loaded = true;
+        ArchiveReader.Contents contents;
+        try {
+            contents = ArchiveReader.read(file);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot read " + file + ": " + e + ". Delete it to start without data", e);
+            String reason = e instanceof ArchiveReader.DamagedException ? e.getMessage() : e.toString();
+            throw new UncheckedIOException(
+                    "cannot read " + file + ": " + reason + ". Delete it to start without data", e);
         }
+        controller.call(decide -> {
+            contents.groupConfigs().forEach(decide::setGroupConfigs);
+            return decide.takeProducerIds(contents.producerIds());
+        });
+        contents.topics().forEach(topic -> restore(topic, nodes));
+        loaded = true;
     }
 
     /** If two clusters shared a folder, the last one to stop would overwrite the records of the other one. */
@@ -200,43 +182,19 @@ final class ClusterArchive {
         }
     }
 
-    private TopicInfo readTopic(DataInputStream in, int nodes) throws IOException {
-        String name = in.readUTF();
-        Uuid id = Uuid.fromString(in.readUTF());
-        Map<String, String> configs = readConfigs(in);
+    private void restore(ArchiveReader.Topic topic, int nodes) {
         List<PartitionInfo> partitions = new ArrayList<>();
-        int count = in.readInt();
-        for (int index = 0; index < count; index++) {
-            int first = index;
+        for (ArchiveReader.Partition saved : topic.partitions()) {
+            int index = partitions.size();
             List<Integer> replicas = IntStream.range(0, Math.min(REPLICAS, nodes))
-                    .mapToObj(replica -> (first + replica) % nodes)
+                    .mapToObj(replica -> (index + replica) % nodes)
                     .toList();
-            partitions.add(new PartitionInfo(index, replicas, PartitionInfo.NO_LEADER, in.readInt()));
-            long startOffset = in.readLong();
-            logs.restore(
-                    new TopicIdPartition(id, new TopicPartition(name, index)),
-                    PartitionLog.of(readRecords(in), startOffset));
+            partitions.add(new PartitionInfo(index, replicas, PartitionInfo.NO_LEADER, saved.leaderEpoch()));
+            logs.restore(new TopicIdPartition(topic.id(), index, topic.name()), saved.log());
         }
-        return new TopicInfo(name, id, partitions, configs);
-    }
-
-    private static MemoryRecords readRecords(DataInputStream in) throws IOException {
-        List<byte[]> batches = new ArrayList<>();
-        int bytes = 0;
-        for (int size = in.readInt(); size > 0; size = in.readInt()) {
-            batches.add(in.readNBytes(size));
-            bytes = Math.addExact(bytes, size);
-        }
-        ByteBuffer all = ByteBuffer.allocate(bytes);
-        batches.forEach(all::put);
-        return MemoryRecords.readableRecords(all.flip());
-    }
-
-    private static Map<String, String> readConfigs(DataInputStream in) throws IOException {
-        Map<String, String> configs = new HashMap<>();
-        for (int left = in.readInt(); left > 0; left--) {
-            configs.put(in.readUTF(), in.readUTF());
-        }
-        return configs;
+        controller.call(decide -> {
+            decide.restoreTopic(new TopicInfo(topic.name(), topic.id(), partitions, topic.configs()));
+            return true;
+        });
     }
 }

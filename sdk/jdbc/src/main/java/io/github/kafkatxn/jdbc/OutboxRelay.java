@@ -206,7 +206,9 @@ final class OutboxRelay {
             tables.heartbeat();
             OutboxBatch previous = row.batch();
             if (previous != null) {
-                tables.endBatch(previous, positions.contains(previous, end, () -> closeTimeoutFailure != null));
+                tables.endBatch(
+                        previous,
+                        positions.contains(row.transactionalId(), previous, end, () -> closeTimeoutFailure != null));
             }
             return sendUntilClosed(created, topics, end);
         }

@@ -108,7 +108,11 @@ final class OutboxTables {
                 row.getLong("heartbeat"),
                 batch == null
                         ? null
-                        : new OutboxBatch(batch, row.getString("batch_rows"), row.getLong("batch_offset")));
+                        : OutboxBatch.stored(
+                                schema.table("relay"),
+                                batch,
+                                row.getString("batch_rows"),
+                                row.getLong("batch_offset")));
     }
 
     /** Makes this relay the active one. Returns false if the row has changed meanwhile. */

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
@@ -18,6 +19,7 @@ import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
@@ -26,6 +28,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.LeaderNotAvailableException;
 import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The topic in which each Kafka transaction of a relay stores the id of its batch. A committed offset is not enough,
@@ -117,17 +120,22 @@ record PositionTopic(String name, Map<String, Object> client) {
 
     /**
      * {@return whether the transaction of the batch is committed} It must have ended before the call of
-     * {@link #prepare}.
+     * {@link #prepare}. Fails if the last position record of this outbox is damaged, because it may belong to the
+     * batch.
      */
-    boolean contains(OutboxBatch batch, long end, BooleanSupplier cancelled) {
-        return RecordSearch.contains(
-                client,
-                partition(),
-                batch.offset(),
-                end,
-                Timeouts.forQueries(client),
-                cancelled,
-                record -> Arrays.equals(record.value(), Utils.utf8(batch.id())));
+    boolean contains(String transactionalId, OutboxBatch batch, long end, BooleanSupplier cancelled) {
+        AtomicReference<@Nullable ConsumerRecord<byte[], byte[]>> last = new AtomicReference<>();
+        boolean found = RecordSearch.contains(
+                client, partition(), batch.offset(), end, Timeouts.forQueries(client), cancelled, record -> {
+                    if (Arrays.equals(record.key(), Utils.utf8(transactionalId))) {
+                        last.set(record);
+                    }
+                    return Arrays.equals(record.value(), Utils.utf8(batch.id()));
+                });
+        if (!found) {
+            Optional.ofNullable(last.get()).ifPresent(batch::requireReadable);
+        }
+        return found;
     }
 
     private TopicPartition partition() {
