@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd" child.project.url.inherit.append.path="false">
   <modelVersion>4.0.0</modelVersion>
 
   <groupId>io.github.kafkatxn</groupId>
@@ -9,31 +9,35 @@
 
   <name>kafka-txn</name>
   <description>Exactly-once on Apache Kafka: a transactional producer with typed results and a loop that recovers</description>
+  <url>https://github.com/kafkatxn/kafka-txn</url>
   <licenses>
     <license>
       <name>Apache-2.0</name>
       <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>The kafka-txn contributors</name>
+    </developer>
+  </developers>
+  <scm child.scm.connection.inherit.append.path="false" child.scm.developerConnection.inherit.append.path="false" child.scm.url.inherit.append.path="false">
+    <connection>scm:git:https://github.com/kafkatxn/kafka-txn.git</connection>
+    <developerConnection>scm:git:https://github.com/kafkatxn/kafka-txn.git</developerConnection>
+    <url>https://github.com/kafkatxn/kafka-txn</url>
+  </scm>
 
+  <!-- The published modules. The profile "unpublished" adds the others. -->
   <modules>
     <module>sdk/bom</module>
     <module>sdk</module>
     <module>sdk/jdbc</module>
-    <module>sdk-tests/postgres</module>
     <module>sdk-tests/apache-kafka/jars</module>
     <module>sdk-tests/apache-kafka</module>
     <module>sdk-tests/reference-cluster</module>
-    <!-- Maven builds two modules at a time. This order keeps the two busiest apart: examples and contracts. -->
-    <module>examples</module>
     <module>sdk/spring-boot-starter</module>
     <module>sdk-tests/standalone-cluster</module>
     <module>sdk-tests/deprecated</module>
-    <module>examples/bank</module>
-    <module>sdk-tests/contracts</module>
-    <module>sdk-tests/frameworks</module>
-    <module>examples/spring-boot</module>
-    <module>sdk-tests/api</module>
   </modules>
 
   <properties>
@@ -59,14 +63,16 @@
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
 
-    <!-- Formatting, Error Prone, Javadoc and dependencies are checked before the tests, but not with -Dtest or -DskipTests. -->
+    <!-- Formatting, Error Prone, Javadoc and dependencies are checked before the tests, unless a profile turns this off. -->
     <gates.skip>false</gates.skip>
+    <gates.test.plugin>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/.*</gates.test.plugin>
+    <gates.test.warnings>-Werror</gates.test.warnings>
     <!-- The JUnit tags that Surefire and Failsafe select. The profile "exhaustive" selects the other tests. -->
     <groups>!exhaustive</groups>
     <both.levels>any() | none()</both.levels>
     <!-- The tests end too soon to benefit from the optimising JIT compiler. -->
     <surefire.jvm>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</surefire.jvm>
-    <surefire.forks>5</surefire.forks>
+    <surefire.forks>3</surefire.forks>
     <bench.main>io.github.kafkatxn.bench.Bench</bench.main>
   </properties>
 
@@ -287,6 +293,12 @@
             <quiet>true</quiet>
             <notimestamp>true</notimestamp>
             <detectJavaApiLink>false</detectJavaApiLink>
+            <!-- Otherwise the plugin starts Maven again for each module that this one depends on. -->
+            <detectOfflineLinks>false</detectOfflineLinks>
+            <additionalJOptions>
+              <option>-J-XX:TieredStopAtLevel=1</option>
+              <option>-J-XX:+UseSerialGC</option>
+            </additionalJOptions>
             <excludePackageNames>*.internal,*.internal.*</excludePackageNames>
           </configuration>
         </plugin>
@@ -377,7 +389,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Otherwise the compiler plugin would skip Error Prone if nothing has changed since its last failure. -->
+        <!-- Otherwise the compiler plugin would skip Error Prone if nothing has changed since a failed or unchecked build. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
@@ -386,7 +398,7 @@
             <goals>
               <goal>clean</goal>
             </goals>
-            <phase>process-test-classes</phase>
+            <phase>process-test-sources</phase>
             <configuration>
               <skip>${gates.skip}</skip>
               <excludeDefaultDirectories>true</excludeDefaultDirectories>
@@ -394,7 +406,8 @@
                 <fileset>
                   <directory>${project.build.directory}/maven-status/maven-compiler-plugin</directory>
                   <includes>
-                    <include>*/error-prone*/**</include>
+                    <include>compile/error-prone/**</include>
+                    <include>testCompile/**</include>
                   </includes>
                 </fileset>
               </filesets>
@@ -407,15 +420,33 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <compilerArgs>
+                <arg>-Xlint:all,-processing,-classfile</arg>
+                <arg>${gates.test.warnings}</arg>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>${gates.test.plugin}</arg>
+              </compilerArgs>
+              <annotationProcessorPaths combine.children="append">
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- A second compilation, so that "mvn compile" starts an example without waiting for the checks. -->
             <id>error-prone</id>
             <goals>
               <goal>compile</goal>
-              <goal>testCompile</goal>
             </goals>
             <phase>process-test-classes</phase>
             <configuration>
               <skipMain>${gates.skip}</skipMain>
-              <skip>${gates.skip}</skip>
               <showWarnings>true</showWarnings>
               <compilerArgs>
                 <arg>-Xlint:all,-processing,-classfile</arg>
@@ -424,7 +455,7 @@
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
               </compilerArgs>
-              <annotationProcessorPaths>
+              <annotationProcessorPaths combine.children="append">
                 <path>
                   <groupId>com.google.errorprone</groupId>
                   <artifactId>error_prone_core</artifactId>
@@ -475,62 +506,88 @@
 
   <profiles>
     <profile>
-      <!-- mvn -B verify -Pexhaustive: only the tests that "mvn -B verify" leaves out -->
-      <id>exhaustive</id>
-      <properties>
-        <groups>exhaustive</groups>
-        <gates.skip>true</gates.skip>
-      </properties>
-    </profile>
-    <profile>
-      <id>one-test</id>
+      <id>unpublished</id>
       <activation>
         <property>
-          <name>test</name>
+          <name>!published</name>
         </property>
       </activation>
-      <properties>
-        <groups>${both.levels}</groups>
-        <gates.skip>true</gates.skip>
-      </properties>
+      <!-- Maven builds two modules at a time. The contracts take longest, so they start first. -->
+      <modules>
+        <module>sdk-tests/postgres</module>
+        <module>sdk-tests/contracts</module>
+        <module>examples</module>
+        <module>examples/bank</module>
+        <module>examples/spring-boot</module>
+        <module>sdk-tests/api</module>
+        <module>sdk-tests/frameworks</module>
+        <module>sdk-tests/benchmarks</module>
+      </modules>
     </profile>
     <profile>
-      <id>no-tests</id>
+      <!-- mvn -B install -Dpublished: only the published modules, with jars of their sources -->
+      <id>published</id>
       <activation>
         <property>
-          <name>skipTests</name>
+          <name>published</name>
         </property>
       </activation>
       <properties>
         <skipITs>true</skipITs>
         <gates.skip>true</gates.skip>
       </properties>
-    </profile>
-    <profile>
-      <!-- mvn -q -Pbench -pl sdk-tests/benchmarks -am compile exec:exec -->
-      <id>bench</id>
-      <modules>
-        <module>sdk-tests/benchmarks</module>
-      </modules>
-    </profile>
-    <profile>
-      <!-- mvn -q -Psoak -pl sdk-tests/benchmarks -am compile exec:exec -->
-      <id>soak</id>
-      <modules>
-        <module>sdk-tests/benchmarks</module>
-      </modules>
-      <properties>
-        <bench.main>io.github.kafkatxn.soak.Soak</bench.main>
-      </properties>
-    </profile>
-    <profile>
-      <!-- mvn -Prelease -DskipTests deploy: with jars of the sources and the Javadoc -->
-      <id>release</id>
-      <properties>
-        <maven.deploy.skip>false</maven.deploy.skip>
-      </properties>
+      <!-- The steps for tests have no phase. If Maven only skipped them, it would still download the libraries of the tests. -->
       <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <artifactId>maven-failsafe-plugin</artifactId>
+              <executions>
+                <execution>
+                  <id>default</id>
+                  <phase>none</phase>
+                </execution>
+              </executions>
+            </plugin>
+            <plugin>
+              <artifactId>maven-jar-plugin</artifactId>
+              <executions>
+                <execution>
+                  <id>client-loader</id>
+                  <phase>none</phase>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
         <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>analyze</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
@@ -544,6 +601,70 @@
               </execution>
             </executions>
           </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- mvn -B verify -Pexhaustive: only the tests that "mvn -B verify" leaves out -->
+      <id>exhaustive</id>
+      <properties>
+        <groups>exhaustive</groups>
+        <gates.skip>true</gates.skip>
+        <gates.test.plugin />
+        <gates.test.warnings />
+      </properties>
+    </profile>
+    <profile>
+      <id>one-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <groups>${both.levels}</groups>
+        <gates.skip>true</gates.skip>
+        <gates.test.plugin />
+        <gates.test.warnings />
+      </properties>
+    </profile>
+    <profile>
+      <id>one-integration-test</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <groups>${both.levels}</groups>
+      </properties>
+    </profile>
+    <profile>
+      <id>no-tests</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+        </property>
+      </activation>
+      <properties>
+        <skipITs>true</skipITs>
+        <gates.skip>true</gates.skip>
+        <gates.test.plugin />
+        <gates.test.warnings />
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn -q -Psoak -pl sdk-tests/benchmarks -am compile exec:exec -->
+      <id>soak</id>
+      <properties>
+        <bench.main>io.github.kafkatxn.soak.Soak</bench.main>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn -B deploy -Dpublished -Prelease: adds the jars of the Javadoc -->
+      <id>release</id>
+      <build>
+        <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
@@ -554,8 +675,7 @@
                   <goal>jar</goal>
                 </goals>
                 <configuration>
-                  <!-- A module that is not published needs no Javadoc. -->
-                  <skip>${maven.deploy.skip}</skip>
+                  <skip>false</skip>
                   <!-- The Javadoc of the test clusters omits some tags. -->
                   <failOnWarnings>false</failOnWarnings>
                 </configuration>

@@ -13,6 +13,10 @@
   <name>kafka-txn Apache Kafka</name>
   <description>A real Apache Kafka for tests, in child processes and without Docker</description>
 
+  <properties>
+    <surefire.forks>2</surefire.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>

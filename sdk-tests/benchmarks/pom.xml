@@ -72,7 +72,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- mvn -q -Pbench -pl sdk-tests/benchmarks -am compile exec:exec -Dbench.args="frontier full" -->
+        <!-- mvn -q -pl sdk-tests/benchmarks -am compile exec:exec -Dbench.args="frontier full" -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <configuration>

@@ -82,23 +82,13 @@
       </plugins>
     </pluginManagement>
     <plugins>
-      <!-- These modules are built like applications: with starters, and with the annotation processors of a framework. -->
+      <!-- An application lists starters, not each library that they bring. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
             <id>analyze</id>
-            <phase>none</phase>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>error-prone</id>
             <phase>none</phase>
           </execution>
         </executions>

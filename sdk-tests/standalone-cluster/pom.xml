@@ -154,6 +154,23 @@
               <createDependencyReducedPom>true</createDependencyReducedPom>
               <dependencyReducedPomLocation>${project.build.directory}/dependency-reduced-pom.xml</dependencyReducedPomLocation>
               <relocations>
+                <!-- The first four rules only save time. They keep the most frequent names away from the slow excludes. -->
+                <relocation>
+                  <pattern>java.</pattern>
+                  <shadedPattern>java.</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>org.apache.kafka.common.message</pattern>
+                  <shadedPattern>io.github.kafkatxn.shaded.kafka.common.message</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>org.apache.kafka.common.protocol</pattern>
+                  <shadedPattern>io.github.kafkatxn.shaded.kafka.common.protocol</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>org.apache.kafka.clients</pattern>
+                  <shadedPattern>io.github.kafkatxn.shaded.kafka.clients</shadedPattern>
+                </relocation>
                 <relocation>
                   <pattern>org.apache.kafka</pattern>
                   <shadedPattern>io.github.kafkatxn.shaded.kafka</shadedPattern>

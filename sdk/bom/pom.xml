@@ -9,12 +9,23 @@
 
   <name>kafka-txn BOM</name>
   <description>The versions of all modules of kafka-txn, to import in dependencyManagement</description>
+  <url>https://github.com/kafkatxn/kafka-txn</url>
   <licenses>
     <license>
       <name>Apache-2.0</name>
       <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>The kafka-txn contributors</name>
+    </developer>
+  </developers>
+  <scm>
+    <connection>scm:git:https://github.com/kafkatxn/kafka-txn.git</connection>
+    <developerConnection>scm:git:https://github.com/kafkatxn/kafka-txn.git</developerConnection>
+    <url>https://github.com/kafkatxn/kafka-txn</url>
+  </scm>
 
   <dependencyManagement>
     <dependencies>

@@ -248,7 +248,6 @@ class ProducerSettingsTest {
     }
 
     @Test
-    @SuppressWarnings("NullAway") // Applications without NullAway can pass null.
     void settersRejectInvalidDurationsAndNull() {
         for (Duration invalid : new Duration[] {
             Duration.ZERO,

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class BankJobTest {
     @Test
+    @Tag("exhaustive")
     void noMoneyIsLostOrDuplicated() throws Exception {
         assertThat(BankJob.run().toString()).matches("money: in ([1-9]\\d+), out \\1, lost 0, duplicated 0");
         assertThat(BankJob.LOG)

@@ -189,7 +189,6 @@ abstract class PaymentsContract {
      * fields and wrong types.
      */
     @Test
-    @SuppressWarnings("NullAway") // A missing field fails the test.
     void theManifestsMatchTheSchemaAndTheirProbesSucceed() throws Exception {
         Gson gson = new GsonBuilder()
                 .registerTypeAdapter(OffsetDateTime.class, new JSON.OffsetDateTimeTypeAdapter())

@@ -1,8 +1,10 @@
 package io.github.kafkatxn.payments;
 
 import io.github.kafkatxn.apache.ApacheKafka;
+import org.junit.jupiter.api.Tag;
 
 /** Runs the application on one broker of Apache Kafka. */
+@Tag("exhaustive")
 class PaymentsOnApacheKafkaTest extends PaymentsContract {
 
     PaymentsOnApacheKafkaTest() throws Exception {

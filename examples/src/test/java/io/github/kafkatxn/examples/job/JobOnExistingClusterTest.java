@@ -9,9 +9,11 @@ import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListConfigResourcesOptions;
 import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The job on a cluster that it has not started. */
+@Tag("exhaustive")
 class JobOnExistingClusterTest extends JobFixture {
 
     @Test

@@ -2,6 +2,7 @@ package io.github.kafkatxn.examples.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The job on the reference cluster. */
@@ -13,6 +14,7 @@ class JobOnReferenceClusterTest extends JobFixture {
     }
 
     @Test
+    @Tag("exhaustive")
     void aShareGroupIsExactlyOnce() {
         String printed = run("share", "--brokers", "1", "--seconds", "1");
 

@@ -9,12 +9,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LauncherTest {
 
     @Test
+    @Tag("exhaustive")
     void launcherTriesOtherPortsIfOneIsInUse() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             AtomicInteger picks = new AtomicInteger();
@@ -33,6 +35,7 @@ class LauncherTest {
     }
 
     @Test
+    @Tag("exhaustive")
     void failedStartIsReportedWithTheEndOfTheBrokerLog() {
         ApacheKafkaSettings.Builder wrong = ApacheKafka.builder().brokerProperty("num.io.threads", "none");
 

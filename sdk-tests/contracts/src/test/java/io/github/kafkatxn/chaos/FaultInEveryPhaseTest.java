@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  *
  * <p>{@code -Dchaos.transaction.version=1} runs the test with transaction version 1.
  */
+@Tag("exhaustive")
 class FaultInEveryPhaseTest {
     private static final int TRANSACTION_VERSION = Integer.getInteger("chaos.transaction.version", 2);
     private static final int RECORDS = 600;

@@ -2,6 +2,7 @@ package io.github.kafkatxn.contract;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 
@@ -10,6 +11,7 @@ class ErrorResponseContractTest {
 
     @Nested
     @TestInstance(Lifecycle.PER_CLASS)
+    @Tag("exhaustive")
     class UnderTransactionVersion1 extends ErrorResponseContract {
         @AutoClose
         private final ReferenceClusterTarget target = ReferenceClusterTarget.start(1);

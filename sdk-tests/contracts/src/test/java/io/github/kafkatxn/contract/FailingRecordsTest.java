@@ -2,6 +2,7 @@ package io.github.kafkatxn.contract;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 
 class FailingRecordsTest {
 
@@ -17,6 +18,7 @@ class FailingRecordsTest {
     }
 
     @Nested
+    @Tag("exhaustive")
     class OnApacheKafka extends FailingRecordsContract {
         private final KafkaTarget target = ApacheKafkaTarget.shared(2);
 

@@ -12,7 +12,6 @@ import org.junit.jupiter.api.TestInstance;
 /** Provides a Kafka cluster, an independent client for it, and unique names. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class KafkaContract {
-    @SuppressWarnings("NullAway.Init") // openProbe() sets it before the first test.
     private ClusterProbe probe;
 
     /** {@return the cluster under test, the same one on every call} */

@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class MissingTopicsTest {
@@ -58,6 +59,7 @@ class MissingTopicsTest {
     }
 
     @Nested
+    @Tag("exhaustive")
     class OnApacheKafka extends MissingTopicsContract {
         private final KafkaTarget target = ApacheKafkaTarget.shared(2);
 

@@ -43,7 +43,6 @@ abstract class OffsetsContract extends ProducerContract {
 
     /** The application passes null as the group metadata. */
     @Test
-    @SuppressWarnings("NullAway")
     void withoutGroupMetadataNothingIsCommitted() {
         Setup s = new Setup();
 
@@ -93,7 +92,6 @@ abstract class OffsetsContract extends ProducerContract {
     }
 
     @Test
-    @SuppressWarnings("NullAway")
     void anOffsetMayHaveNullMetadata() {
         Setup s = new Setup();
 

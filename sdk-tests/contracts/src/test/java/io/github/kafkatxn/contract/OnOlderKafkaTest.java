@@ -22,6 +22,7 @@ import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
  * Runs the contracts on older releases of Apache Kafka, if their jars have been downloaded. Their coordinators accept
  * offsets only by topic name.
  */
+@Tag("exhaustive")
 class OnOlderKafkaTest {
 
     @Nested

@@ -9,6 +9,7 @@ import java.util.List;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PositionsTest {
@@ -60,6 +61,7 @@ class PositionsTest {
     }
 
     @Nested
+    @Tag("exhaustive")
     class OnApacheKafka extends PositionsContract {
         private final KafkaTarget target = ApacheKafkaTarget.shared(2);
 

@@ -3,11 +3,13 @@ package io.github.kafkatxn.contract;
 import io.github.kafkatxn.apache.ApacheKafka;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 
 /** Runs {@link ProcessorAuthorizationContract} on clusters with ACLs. */
 class ProcessorAuthorizationTest {
 
     @Nested
+    @Tag("exhaustive")
     class OnReferenceClusterVersion1 extends ProcessorAuthorizationContract {
         @AutoClose
         private final ReferenceClusterTarget target = ReferenceClusterTarget.startWithAcls(1);
@@ -30,6 +32,7 @@ class ProcessorAuthorizationTest {
     }
 
     @Nested
+    @Tag("exhaustive")
     class OnApacheKafka extends ProcessorAuthorizationContract {
         @AutoClose
         private final ApacheKafka kafka = ApacheKafka.builder()

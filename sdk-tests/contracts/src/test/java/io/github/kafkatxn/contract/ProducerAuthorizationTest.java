@@ -3,12 +3,14 @@ package io.github.kafkatxn.contract;
 import io.github.kafkatxn.apache.ApacheKafka;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 
 /** Runs {@link ProducerAuthorizationContract} on clusters with ACLs. */
 class ProducerAuthorizationTest {
     private static final String USER = "alice";
 
     @Nested
+    @Tag("exhaustive")
     class OnReferenceClusterVersion1 extends ProducerAuthorizationContract {
         @AutoClose
         private final ReferenceClusterTarget target = ReferenceClusterTarget.startWithAcls(1);
@@ -31,6 +33,7 @@ class ProducerAuthorizationTest {
     }
 
     @Nested
+    @Tag("exhaustive")
     class OnApacheKafkaVersion1 extends ProducerAuthorizationContract {
         @AutoClose
         private final ApacheKafka kafka = start(1);
@@ -42,6 +45,7 @@ class ProducerAuthorizationTest {
     }
 
     @Nested
+    @Tag("exhaustive")
     class OnApacheKafkaVersion2 extends ProducerAuthorizationContract {
         @AutoClose
         private final ApacheKafka kafka = start(2);

@@ -2,6 +2,7 @@ package io.github.kafkatxn.contract;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 
@@ -10,6 +11,7 @@ class ProducerOnReferenceClusterTest {
 
     @Nested
     @TestInstance(Lifecycle.PER_CLASS)
+    @Tag("exhaustive")
     class OnTransactionVersion1 extends ProducerContracts {
         @AutoClose
         private final ReferenceClusterTarget target = ReferenceClusterTarget.start(1);

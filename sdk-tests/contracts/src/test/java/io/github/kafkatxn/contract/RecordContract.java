@@ -265,7 +265,6 @@ abstract class RecordContract extends ProducerContract {
 
     private static final class FailingSerializer implements Serializer<String> {
         @Override
-        @SuppressWarnings("NullAway")
         public byte[] serialize(String topic, String data) {
             if (data.equals("throw")) {
                 throw new SerializationException("cannot write " + data);
@@ -316,7 +315,6 @@ abstract class RecordContract extends ProducerContract {
     /** Returns null for some records. */
     public static final class NullInterceptor implements ProducerInterceptor<String, String> {
         @Override
-        @SuppressWarnings("NullAway")
         public ProducerRecord<String, String> onSend(ProducerRecord<String, String> record) {
             return record.value().equals("lost") ? null : record;
         }

@@ -19,6 +19,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ShareLocksTest {
@@ -224,6 +225,7 @@ class ShareLocksTest {
     }
 
     @Nested
+    @Tag("exhaustive")
     class OnApacheKafka extends ShareLocksContract {
         private final KafkaTarget target = ApacheKafkaTarget.shared(2);
 

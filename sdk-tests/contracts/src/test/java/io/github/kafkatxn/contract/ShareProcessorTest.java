@@ -3,6 +3,7 @@ package io.github.kafkatxn.contract;
 import io.github.kafkatxn.processor.Guarantee;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 
 /** Runs {@link ShareProcessorContract} on clusters with and without acknowledgements in transactions (KIP-1289). */
 class ShareProcessorTest {
@@ -22,6 +23,7 @@ class ShareProcessorTest {
     }
 
     @Nested
+    @Tag("exhaustive")
     class OnApacheKafka extends ShareProcessorContract {
         private final KafkaTarget target = ApacheKafkaTarget.shared(2);
 

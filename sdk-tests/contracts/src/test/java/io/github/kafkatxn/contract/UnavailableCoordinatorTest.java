@@ -9,6 +9,7 @@ import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
  * are brokers. {@code init()} returns within its timeout. Its message contains the error of the broker and the settings
  * that cause it.
  */
+@Tag("exhaustive")
 class UnavailableCoordinatorTest extends ProducerContract {
     @AutoClose
     private final ApacheKafka kafka = ApacheKafka.builder()

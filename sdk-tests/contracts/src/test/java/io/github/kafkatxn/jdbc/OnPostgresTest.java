@@ -26,6 +26,7 @@ import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -220,6 +221,7 @@ class OnPostgresTest extends DatabaseContract {
     }
 
     @Test
+    @Tag("exhaustive")
     void theDatabaseAndTheBrokerRestartWhileRecordsAreApplied() throws Exception {
         List<String> orders = Shop.numbered("order", 900);
         shop.order(0, orders);

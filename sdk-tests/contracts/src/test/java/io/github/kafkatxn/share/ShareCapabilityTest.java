@@ -30,6 +30,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -90,6 +91,7 @@ class ShareCapabilityTest {
 
     /** A released broker does not list API key 95, and closes the connection if a client uses it. */
     @Test
+    @Tag("exhaustive")
     void aReleasedBrokerLacksTheFeature() throws Exception {
         Map<String, Object> config = ApacheKafka.shared(2).adminConfig();
         String in = "in-" + UUID.randomUUID();

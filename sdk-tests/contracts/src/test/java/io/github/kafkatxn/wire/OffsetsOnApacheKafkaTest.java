@@ -42,12 +42,14 @@ import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Offsets by topic id on a real broker, also with TLS and SASL, and compared with {@code KafkaProducer}. */
 @Timeout(240)
+@Tag("exhaustive")
 class OffsetsOnApacheKafkaTest {
     private final String in = "in-" + UUID.randomUUID();
     private final TopicPartition partition = new TopicPartition(in, 0);

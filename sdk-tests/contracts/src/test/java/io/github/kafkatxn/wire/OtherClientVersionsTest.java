@@ -25,6 +25,7 @@ import java.util.function.Function;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,6 +38,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Timeout(180)
 @WithKafka
+@Tag("exhaustive")
 class OtherClientVersionsTest {
     private Path log;
 

@@ -24,6 +24,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,6 +58,7 @@ class JavaClientsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"consumer", "classic"})
+    @Tag("exhaustive")
     void oldestSupportedClientCopiesRecordsInTransactions(String protocol) throws Exception {
         ClusterSettings settings = ClusterSettings.builder().nodes(3).build();
         try (ReferenceCluster cluster = ReferenceCluster.start(settings);

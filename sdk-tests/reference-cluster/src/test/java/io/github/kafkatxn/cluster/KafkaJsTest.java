@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * kafkajs, a client written in JavaScript, copies records in transactions. The test is skipped without Node.js and npm.
  */
 @Timeout(120)
+@Tag("exhaustive")
 class KafkaJsTest {
     private static final int RECORDS = 100;
     private static final List<String> FILES = List.of("package.json", "copy.js");

@@ -6,9 +6,11 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.util.stream.Stream;
 import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 
+@Tag("exhaustive")
 class OlderKafkaClientsTest {
 
     /** Older versions of kafka-clients have {@link ImplicitLinkedHashCollection} in another package. */

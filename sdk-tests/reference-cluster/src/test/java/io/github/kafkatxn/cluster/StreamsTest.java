@@ -30,12 +30,14 @@ import org.apache.kafka.streams.Topology;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.Produced;
 import org.apache.kafka.streams.state.Stores;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka Streams counts words with exactly-once processing. */
 @Timeout(120)
+@Tag("exhaustive")
 class StreamsTest {
     private static final String LINES = "lines";
     private static final String COUNTS = "counts";

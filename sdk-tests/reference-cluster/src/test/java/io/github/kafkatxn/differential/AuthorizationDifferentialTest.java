@@ -7,11 +7,13 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Runs the scenarios about ACLs. The guest and the visitor have only the rights that a scenario gives them. The owner
  * is a super user.
  */
+@Tag("exhaustive")
 class AuthorizationDifferentialTest extends DifferentialTest {
     private static final int MIN_SCENARIOS = 150;
     private static final int TRANSACTION_VERSION = 2;

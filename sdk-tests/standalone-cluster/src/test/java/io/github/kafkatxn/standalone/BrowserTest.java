@@ -23,6 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.openqa.selenium.By;
@@ -33,6 +34,7 @@ import org.openqa.selenium.chrome.ChromeOptions;
 
 /** Watches the page in a headless Chromium and presses its buttons. Needs {@code chromedriver} in the PATH. */
 @Timeout(180)
+@Tag("exhaustive")
 class BrowserTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

@@ -15,6 +15,7 @@ import java.util.ServiceLoader;
 import java.util.spi.ToolProvider;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +47,7 @@ class PackagedJarIT {
 
     @ParameterizedTest
     @MethodSource("classPaths")
+    @Tag("exhaustive")
     void theTestsOfAUserPass(List<Path> jars) throws Exception {
         List<URL> classPath = new ArrayList<>();
         for (Path jar : jars) {

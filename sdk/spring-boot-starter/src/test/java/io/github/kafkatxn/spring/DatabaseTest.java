@@ -158,7 +158,6 @@ class DatabaseTest {
         }
     }
 
-    @SuppressWarnings("NullAway.Init")
     static class Accounts {
         @PersistenceContext
         EntityManager entities;

@@ -10,11 +10,13 @@ import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the contracts on one broker of Apache Kafka with TLS. The user worker trusts the broker through an SSL bundle.
  */
+@Tag("exhaustive")
 class OnApacheKafkaTest extends SecuredClusterContract {
     private static final String PASSWORD = "secret";
 

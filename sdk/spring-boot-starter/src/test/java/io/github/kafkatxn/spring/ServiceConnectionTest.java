@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.testcontainers.service.connection.ServiceConnection;
@@ -19,6 +20,7 @@ import org.testcontainers.DockerClientFactory;
 import org.testcontainers.kafka.KafkaContainer;
 
 /** The application has no {@code spring.kafka.bootstrap-servers}, and finds its broker through Testcontainers. */
+@Tag("exhaustive")
 class ServiceConnectionTest {
 
     @Test

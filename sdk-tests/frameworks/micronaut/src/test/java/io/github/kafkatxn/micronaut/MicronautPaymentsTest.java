@@ -11,9 +11,11 @@ import io.micronaut.context.ApplicationContext;
 import io.micronaut.health.HealthStatus;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
+@Tag("exhaustive")
 class MicronautPaymentsTest {
 
     @Test

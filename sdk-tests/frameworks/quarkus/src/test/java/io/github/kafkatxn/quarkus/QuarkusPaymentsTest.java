@@ -12,10 +12,12 @@ import io.smallrye.health.SmallRyeHealthReporter;
 import jakarta.inject.Inject;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @QuarkusTest
 @QuarkusTestResource(QuarkusPaymentsTest.Cluster.class)
+@Tag("exhaustive")
 class QuarkusPaymentsTest {
     private static ReferenceCluster kafka;
 
