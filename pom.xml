@@ -27,18 +27,7 @@
     <url>https://github.com/kafkatxn/kafka-txn</url>
   </scm>
 
-  <!-- The published modules. The profile "unpublished" adds the others. -->
-  <modules>
-    <module>sdk/bom</module>
-    <module>sdk</module>
-    <module>sdk/jdbc</module>
-    <module>sdk-tests/apache-kafka/jars</module>
-    <module>sdk-tests/apache-kafka</module>
-    <module>sdk-tests/reference-cluster</module>
-    <module>sdk/spring-boot-starter</module>
-    <module>sdk-tests/standalone-cluster</module>
-    <module>sdk-tests/deprecated</module>
-  </modules>
+  <!-- The modules are in the profiles "all-modules" and "published". -->
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
@@ -506,17 +495,26 @@
 
   <profiles>
     <profile>
-      <id>unpublished</id>
+      <id>all-modules</id>
       <activation>
         <property>
           <name>!published</name>
         </property>
       </activation>
-      <!-- Maven builds two modules at a time. The contracts take longest, so they start first. -->
+      <!-- Maven builds two modules at a time. The contracts take longest, so they start as early as they can. -->
       <modules>
+        <module>sdk/bom</module>
+        <module>sdk</module>
+        <module>sdk/jdbc</module>
+        <module>sdk-tests/apache-kafka/jars</module>
+        <module>sdk-tests/apache-kafka</module>
+        <module>sdk-tests/reference-cluster</module>
         <module>sdk-tests/postgres</module>
         <module>sdk-tests/contracts</module>
         <module>examples</module>
+        <module>sdk/spring-boot-starter</module>
+        <module>sdk-tests/standalone-cluster</module>
+        <module>sdk-tests/deprecated</module>
         <module>examples/bank</module>
         <module>examples/spring-boot</module>
         <module>sdk-tests/api</module>
@@ -532,6 +530,17 @@
           <name>published</name>
         </property>
       </activation>
+      <modules>
+        <module>sdk/bom</module>
+        <module>sdk</module>
+        <module>sdk/jdbc</module>
+        <module>sdk-tests/apache-kafka/jars</module>
+        <module>sdk-tests/apache-kafka</module>
+        <module>sdk-tests/reference-cluster</module>
+        <module>sdk/spring-boot-starter</module>
+        <module>sdk-tests/standalone-cluster</module>
+        <module>sdk-tests/deprecated</module>
+      </modules>
       <properties>
         <skipITs>true</skipITs>
         <gates.skip>true</gates.skip>

@@ -16,7 +16,7 @@
   <properties>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <surefire.forks>8</surefire.forks>
+    <surefire.forks>6</surefire.forks>
   </properties>
 
   <dependencies>

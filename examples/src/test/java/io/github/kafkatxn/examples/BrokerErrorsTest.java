@@ -28,6 +28,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Timeout;
  * about broker errors shows the actions that it has followed.
  */
 @Timeout(600)
+@Tag("exhaustive")
 class BrokerErrorsTest {
     private static final TopicPartition INPUT = new TopicPartition("orders", 0);
     private static final List<String> ORDERS = List.of("a", "b", "c", "d", "e", "f");

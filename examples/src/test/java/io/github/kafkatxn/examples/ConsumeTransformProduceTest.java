@@ -23,6 +23,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -45,6 +46,7 @@ class ConsumeTransformProduceTest {
     }
 
     @Test
+    @Tag("exhaustive")
     void aBatchMayTakeLongerThanTheTransactionTimeout(ReferenceCluster kafka) throws InterruptedException {
         Thread loop = start(kafka, "slow", order -> sleep(3_000));
 
@@ -57,6 +59,7 @@ class ConsumeTransformProduceTest {
 
     /** The consumer joins the group again in the background, while the transform still runs. */
     @Test
+    @Tag("exhaustive")
     void anInstanceThatHasLostItsSessionDuringATransformCommitsNothing(ReferenceCluster kafka)
             throws InterruptedException {
         CountDownLatch transforming = new CountDownLatch(1);

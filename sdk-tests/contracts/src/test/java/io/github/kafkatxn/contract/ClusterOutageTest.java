@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Failures of brokers must not stop the processor, create dead letters, or delay other partitions. */
@@ -38,6 +39,7 @@ class ClusterOutageTest extends ProcessorContract {
 
     /** For slow brokers, the processor doubles its transaction timeout of 10 s. These brokers allow only 15 s. */
     @Test
+    @Tag("exhaustive")
     void aSlowBrokerWithALowMaximumTransactionTimeoutDoesNotStopTheProcessor() throws InterruptedException {
         Topics topics = topics(1);
         feed(topics, 0, 5);

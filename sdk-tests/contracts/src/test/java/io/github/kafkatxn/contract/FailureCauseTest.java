@@ -31,6 +31,7 @@ import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -218,6 +219,7 @@ class FailureCauseTest extends ProcessorContract {
     }
 
     @Test
+    @Tag("exhaustive")
     void aCommitStaysInDoubtIfTheLaneLosesItsPartitions() {
         Topics topics = topics(1);
         FaultRule lost =
@@ -294,6 +296,7 @@ class FailureCauseTest extends ProcessorContract {
     }
 
     @Test
+    @Tag("exhaustive")
     void aSlowBatchIsNotBlamedOnItsLastRecord() {
         Topics topics = topics(1);
         feed(topics, 0, 5);

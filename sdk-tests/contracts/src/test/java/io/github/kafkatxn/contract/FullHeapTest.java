@@ -31,6 +31,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.h2.jdbcx.JdbcDataSource;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(240)
 class FullHeapTest {
     @Test
+    @Tag("exhaustive")
     void theThreadsOfAPoolAndAnOutboxSurvive(@TempDir Path folder) throws Exception {
         Path output = folder.resolve("output");
         Process application = new ProcessBuilder(

@@ -22,6 +22,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -86,6 +87,7 @@ class GroupErrorsTest extends ProcessorContract {
 
     @ParameterizedTest
     @MethodSource("requests")
+    @Tag("exhaustive")
     void oneUnknownServerErrorDoesNotStopTheProcessor(Protocol protocol, ApiKey api) {
         Topics topics = topics(1);
         feedUniqueKeys(topics, 0, 20);
@@ -198,6 +200,7 @@ class GroupErrorsTest extends ProcessorContract {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("exhaustive")
     void membersWithAGroupInstanceIdSurviveAPauseOfTheirCoordinator(Protocol protocol) throws InterruptedException {
         Topics topics = topics(2);
         feedAll(topics, 10);
@@ -221,6 +224,7 @@ class GroupErrorsTest extends ProcessorContract {
 
     /** Between the two errors the member polls successfully, but there is nothing to commit. */
     @Test
+    @Tag("exhaustive")
     void rareErrorsOnAnIdleTopicDoNotStopTheProcessor() throws InterruptedException {
         Topics topics = topics(1);
         feedUniqueKeys(topics, 0, 3);
@@ -246,6 +250,7 @@ class GroupErrorsTest extends ProcessorContract {
 
     /** The first errors end without a commit of this member, because another member commits the record. */
     @Test
+    @Tag("exhaustive")
     void idleTimeBetweenFailedCommitsDoesNotStopTheProcessor() throws InterruptedException {
         Topics topics = topics(1);
         Duration giveUpAfter = Duration.ofSeconds(20);

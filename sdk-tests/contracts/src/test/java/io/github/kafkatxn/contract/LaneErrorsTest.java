@@ -30,6 +30,7 @@ import org.apache.kafka.common.metrics.MetricsReporter;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -123,6 +124,7 @@ class LaneErrorsTest extends ProcessorContract {
 
     /** A broker returns this error after it has converted the group back to the classic protocol. */
     @Test
+    @Tag("exhaustive")
     void oneErrorAboutTheTypeOfTheGroupDoesNotStopTheProcessor() {
         Topics topics = topics(1);
         feedUniqueKeys(topics, 0, 1);

@@ -27,6 +27,7 @@ class MissingTopicsTest {
         }
 
         @Test
+        @Tag("exhaustive")
         void earlierWaitsDoNotShortenTheWaitForAnOutputTopic() throws InterruptedException {
             Topics topics = topicsWithout(Missing.OUTPUT);
             Topic<String, String> audit = strings(unique("audit"));

@@ -13,10 +13,12 @@ import org.apache.kafka.clients.producer.RoundRobinPartitioner;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An administrator reassigns partitions of an output topic to other brokers. */
+@Tag("exhaustive")
 class MovedPartitionTest extends ProcessorContract {
     @AutoClose
     private final ReferenceClusterTarget target = ReferenceClusterTarget.start(2);

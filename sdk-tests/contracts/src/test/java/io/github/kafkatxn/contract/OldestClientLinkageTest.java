@@ -14,12 +14,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The SDK is compiled with the newest kafka-clients. This test finds classes and members that the SDK uses and the
  * oldest supported version does not have, also in code that the contracts do not call.
  */
+@Tag("exhaustive")
 class OldestClientLinkageTest {
     /** The SDK uses these only after it has found out that the client is new enough. */
     private static final Set<String> GUARDED = Set.of(

@@ -39,6 +39,7 @@ import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,6 +82,7 @@ class OutputTopicsTest {
     /** With compression, the brokers accept the outputs of the other records, which are even larger. */
     @ParameterizedTest
     @CsvSource({"none, 1", "lz4, 42000"})
+    @Tag("exhaustive")
     void aTooLargeOutputBetweenTinyOnesMakesADeadLetter(String compression, int goodBytes, ReferenceCluster kafka)
             throws Exception {
         kafka.createTopics("in:1", "dead:1");

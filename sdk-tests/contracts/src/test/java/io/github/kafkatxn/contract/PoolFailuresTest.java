@@ -38,6 +38,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -112,6 +113,7 @@ class PoolFailuresTest extends ProducerContract {
     /** The old batch keeps its turn with 44 s left after a transaction of 16 s, but not with 15 s after one of 25 s. */
     @ParameterizedTest
     @CsvSource({"16, 60, old", "25, 40, young"})
+    @Tag("exhaustive")
     void theNewestBatchComesFirstOnlyIfTheOldestOneExpiresSoon(int busySeconds, int timeoutSeconds, String next) {
         String out = topic("out");
         ProducerSettings.Builder settings = withCallTimeout(LONG)
@@ -134,6 +136,7 @@ class PoolFailuresTest extends ProducerContract {
     /** Each new producer must open its connections again, so the pool must not replace all producers too early. */
     @ParameterizedTest
     @CsvSource({"700, 500, 0", "1200, 5000, 8"})
+    @Tag("exhaustive")
     void callsSucceedAlthoughOpeningAConnectionIsSlow(int connectMillis, int timeoutMillis, int otherCallers) {
         try (ReferenceCluster kafka =
                 ReferenceCluster.start(ClusterSettings.builder().nodes(6).build())) {

@@ -29,6 +29,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -41,6 +42,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@code simulation} runs longer simulations.
  */
 @Timeout(3600)
+@Tag("exhaustive")
 class ProcessorSimulationTest extends ProcessorContract {
     private static final int STEPS = Integer.getInteger("simulation.share.steps", 8);
     private static final int ROUNDS = Integer.getInteger("simulation.share.rounds", 1);

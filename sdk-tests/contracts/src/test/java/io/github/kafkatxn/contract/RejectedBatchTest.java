@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -69,6 +70,7 @@ class RejectedBatchTest {
     }
 
     @Test
+    @Tag("exhaustive")
     void aBatchWithEndlessOutputsContinuesOneByOne(ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1");
         kafka.produce("in", null, "a");
@@ -116,6 +118,7 @@ class RejectedBatchTest {
     }
 
     @Test
+    @Tag("exhaustive")
     void onlyTheRecordWhoseOutputsAreSlowIsReported(ReferenceCluster kafka) {
         kafka.createTopics("in:1", "other:1", "out:1", "slow:1");
         kafka.produce("in", null, "a");
@@ -154,6 +157,7 @@ class RejectedBatchTest {
     /** Each abort needs half of the transaction timeout, which cannot grow. */
     @Test
     @WithKafka(properties = "transaction.max.timeout.ms=4000")
+    @Tag("exhaustive")
     void aRejectedOutputIsFoundAlthoughTheBrokersAreSlow(ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1", "dead:1");
         kafka.produce("in", null, "a");
@@ -184,6 +188,7 @@ class RejectedBatchTest {
     }
 
     @Test
+    @Tag("exhaustive")
     void aBatchThatHasOnlyWaitedForASlowCommitIsNotDivided(ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1");
         kafka.produce("in", null, "a");

@@ -179,6 +179,7 @@ class ShareLocksTest {
 
         /** Each lost connection adds a delivery. The broker would drop the record after the fifth one. */
         @Test
+        @Tag("exhaustive")
         void aWaitingRecordBecomesADeadLetterIfEachRenewalLosesTheConnection() {
             Topics topics = shareTopics(1);
             configureGroup(topics, Duration.ofSeconds(9));
@@ -201,6 +202,7 @@ class ShareLocksTest {
 
     /** Behaves like brokers before Apache Kafka 4.2, which cannot renew acquisition locks. */
     @Nested
+    @Tag("exhaustive")
     class OnReferenceClusterWithoutRenewal extends ShareLocksContract {
         @AutoClose
         private final ReferenceClusterTarget target = new ReferenceClusterTarget(

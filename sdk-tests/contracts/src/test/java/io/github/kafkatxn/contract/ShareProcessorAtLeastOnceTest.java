@@ -24,6 +24,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -181,6 +182,7 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
 
     /** The member loses its records, so only its producers notice that the brokers are still unavailable. */
     @Test
+    @Tag("exhaustive")
     void aProcessorGivesUpIfTheBrokersStopDuringATransaction() {
         Topics topics = shareTopicsWithShortLocks();
         feed(topics, 0, 1);
@@ -225,6 +227,7 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
 
     /** Each release adds a delivery, also to the records whose transform has not started. */
     @Test
+    @Tag("exhaustive")
     void failedAcknowledgementsDoNotUseUpTheDeliveriesOfWaitingRecords() {
         Topics topics = shareTopics(1);
         feed(topics, 0, 150);

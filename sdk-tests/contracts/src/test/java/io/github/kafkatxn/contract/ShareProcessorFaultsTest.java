@@ -25,6 +25,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -137,6 +138,7 @@ class ShareProcessorFaultsTest extends ShareFaults {
 
     /** The consumer returns the records of one broker at a time. The locks of others would end in the meantime. */
     @Test
+    @Tag("exhaustive")
     void noRecordsOfOtherBrokersAreAcquiredDuringASlowBatch() {
         Topics topics = replicatedShareTopics(3);
         // The lock is shorter than the time to process the batches of two brokers.
@@ -225,6 +227,7 @@ class ShareProcessorFaultsTest extends ShareFaults {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("exhaustive")
     void aStoppedLeaderDuringABatchDuplicatesNoRecord(Role role) {
         Topics topics = replicatedShareTopics(1);
         feed(topics, 0, 20);
@@ -323,6 +326,7 @@ class ShareProcessorFaultsTest extends ShareFaults {
     }
 
     @Test
+    @Tag("exhaustive")
     void aSlowTransformBetweenTwoFailedTransactionsDoesNotStopTheProcessor() {
         Topics topics = shareTopics(1);
         feed(topics, 0, 1);

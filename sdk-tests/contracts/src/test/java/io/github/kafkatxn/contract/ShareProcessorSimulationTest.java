@@ -4,6 +4,7 @@ import static io.github.kafkatxn.contract.ClusterProbe.eventually;
 
 import java.time.Duration;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * it. The Maven profile {@code simulation} runs longer simulations.
  */
 @Timeout(3600)
+@Tag("exhaustive")
 class ShareProcessorSimulationTest extends ShareFaults {
     private static final int STEPS = Integer.getInteger("simulation.share.steps", 12);
     private static final int ROUNDS = Integer.getInteger("simulation.share.rounds", 1);

@@ -20,11 +20,13 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The transaction coordinator does not respond to commits in time. No record is lost or duplicated. */
+@Tag("exhaustive")
 class SlowCoordinatorTest extends ProcessorContract {
     @AutoClose
     private final ReferenceClusterTarget target = ReferenceClusterTarget.start(2);

@@ -22,6 +22,7 @@ import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,6 +38,7 @@ class SlowRecordsTest extends ProcessorContract {
     }
 
     @Test
+    @Tag("exhaustive")
     void theLogShowsWhereATransformWaitsLongBeforeItsTimeout() {
         Topics topics = topics(1);
         feed(topics, 0, 1);
@@ -56,6 +58,7 @@ class SlowRecordsTest extends ProcessorContract {
 
     /** With one worker, attempts that wait for a connection timeout must leave time for the other partition. */
     @Test
+    @Tag("exhaustive")
     void anUnavailableDatabaseWithSlowTimeoutsDoesNotStopOtherPartitions() {
         Topics topics = topics(7);
         IntStream.range(1, 7).forEach(partition -> feedUniqueKeys(topics, partition, 1));
@@ -101,6 +104,7 @@ class SlowRecordsTest extends ProcessorContract {
 
     /** More than 64 MB of outputs wait for the first record, so the lane limits its memory. */
     @Test
+    @Tag("exhaustive")
     void recordsWithTheSameKeyNeverRunTogetherWhileManyOutputsWait() {
         Topics topics = topics(1);
         List<String> sameKeys =
@@ -152,6 +156,7 @@ class SlowRecordsTest extends ProcessorContract {
 
     /** The batch is too slow. The processor then transforms its records one by one, and each has the whole time. */
     @Test
+    @Tag("exhaustive")
     void theRecordsOfABatchThatTakesTooLongAreTransformedOneByOne() {
         Topics topics = topics(1);
         feedUniqueKeys(topics, 0, 20);

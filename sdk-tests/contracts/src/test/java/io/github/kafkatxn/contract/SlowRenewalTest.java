@@ -22,10 +22,12 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Renewals and acknowledgements of a share processor, with slow transforms and with slow or failing brokers. */
 @WithKafka
+@Tag("exhaustive")
 class SlowRenewalTest {
     private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
     private static final Topic<String, String> OUT = Topic.of("out", Serdes::String, Serdes::String);

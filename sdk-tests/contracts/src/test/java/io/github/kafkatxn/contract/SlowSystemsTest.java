@@ -17,6 +17,7 @@ import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** If another system or the brokers answer late, good records do not become dead letters. */
@@ -59,6 +60,7 @@ class SlowSystemsTest extends ProcessorContract {
 
     /** The listener delays the lane for longer than a transform may ignore an interrupt. */
     @Test
+    @Tag("exhaustive")
     void aTransformThatTheLaneInterruptsLateIsAttemptedAgain() {
         Topics topics = topics(1);
         feed(topics, 0, 1);
@@ -88,6 +90,7 @@ class SlowSystemsTest extends ProcessorContract {
     }
 
     @Test
+    @Tag("exhaustive")
     void aTransformThatIgnoresTheInterruptStopsTheProcessorWithItsStackTrace() throws InterruptedException {
         Topics topics = topics(1);
         feed(topics, 0, 1);
@@ -132,6 +135,7 @@ class SlowSystemsTest extends ProcessorContract {
 
     /** The transform catches the exception of {@code send}, and throws another one without a cause. */
     @Test
+    @Tag("exhaustive")
     void aTransformMayReplaceTheExceptionOfSendWhileTheBrokersAreAway() {
         Topics topics = topics(1);
         feed(topics, 0, 1);

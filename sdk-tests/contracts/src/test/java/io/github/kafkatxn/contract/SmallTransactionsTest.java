@@ -12,6 +12,7 @@ import java.time.Duration;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -25,6 +26,7 @@ class SmallTransactionsTest {
     /** One by one, the outputs of a large transaction could take longer than the transaction timeout. */
     @Test
     @WithKafka
+    @Tag("exhaustive")
     void aTransactionThatGrowsLargeSendsBatchesAgain(ReferenceCluster kafka) {
         kafka.createTopics(IN.name(), OUT.name());
         for (int i = 0; i < RECORDS; i++) {

@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * At SIGTERM a JVM runs all shutdown hooks at the same time: that of {@code Processor.run}, and that of a framework
  * which closes the connection pool of the database.
  */
+@Tag("exhaustive")
 class StopDuringOutageTest extends ProcessorContract {
     @AutoClose
     private final ReferenceClusterTarget target = ReferenceClusterTarget.start(2);

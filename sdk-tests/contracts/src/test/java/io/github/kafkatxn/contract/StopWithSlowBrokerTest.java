@@ -10,11 +10,13 @@ import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Topic;
 import java.time.Duration;
 import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A processor stops while one kind of request gets no response. Its warnings must not name other causes. */
 @WithKafka
+@Tag("exhaustive")
 class StopWithSlowBrokerTest {
     private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
     private static final Topic<String, String> OUT = Topic.of("out", Serdes::String, Serdes::String);

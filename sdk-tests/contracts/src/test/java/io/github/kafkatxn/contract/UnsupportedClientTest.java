@@ -15,9 +15,11 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.assertj.core.api.InstanceOfAssertFactories;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An application that has an older kafka-clients than the SDK needs, for example because Spring Boot manages it. */
+@Tag("exhaustive")
 class UnsupportedClientTest {
 
     @Test

@@ -43,6 +43,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.h2.jdbc.JdbcConnection;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,6 +61,7 @@ class OnH2Test extends DatabaseContract {
 
     /** An Error ends a processor without a further commit, like a crash. Each instance gets one step further. */
     @Test
+    @Tag("exhaustive")
     void aProcessorCrashesBetweenEveryTwoSteps(ReferenceCluster kafka) throws Exception {
         List<String> good = new ArrayList<>();
         boolean crashed = true;
@@ -273,6 +275,7 @@ class OnH2Test extends DatabaseContract {
 
     /** Each pause ends while a worker puts its records back, so that another worker can take them at once. */
     @Test
+    @Tag("exhaustive")
     void shortPausesDoNotLetTwoWorkersApplyOnePartition() throws Exception {
         List<String> orders = Shop.numbered("order", 600);
         shop.order(0, orders);
@@ -500,6 +503,7 @@ class OnH2Test extends DatabaseContract {
 
     /** A transform that exceeds its timeout by 10 seconds stops the processor. */
     @Test
+    @Tag("exhaustive")
     void aWaitForAConnectionDoesNotCountForTheTransformTimeout() throws Exception {
         AtomicBoolean away = new AtomicBoolean(true);
         DataSource slow = ObservedDataSource.of(shop.pool, step -> {
@@ -541,6 +545,7 @@ class OnH2Test extends DatabaseContract {
 
     /** The processor reads the offsets between the position in the database and its first record. */
     @Test
+    @Tag("exhaustive")
     void aSlowSearchForSkippedRecordsHoldsNoConnectionAndEndsAtTheStop(ReferenceCluster kafka) throws Exception {
         skipTwoOrders();
         AtomicReference<FaultRule> fetches = new AtomicReference<>();

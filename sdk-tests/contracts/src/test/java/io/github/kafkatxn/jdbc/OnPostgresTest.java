@@ -177,6 +177,7 @@ class OnPostgresTest extends DatabaseContract {
 
     /** The driver ignores the interrupt for longer than the processor accepts from other transforms. */
     @Test
+    @Tag("exhaustive")
     void aStatementThatWaitsLongerThanTheTransformTimeoutDoesNotStopTheProcessor() throws Exception {
         AtomicBoolean first = new AtomicBoolean(true);
         shop.order("a");
@@ -250,6 +251,7 @@ class OnPostgresTest extends DatabaseContract {
     }
 
     @Test
+    @Tag("exhaustive")
     void aLockTimeoutAfterTheTransformTimeoutCountsAsAFailedAttempt() throws Exception {
         try (Connection other = shop.pool.getConnection()) {
             other.setAutoCommit(false);

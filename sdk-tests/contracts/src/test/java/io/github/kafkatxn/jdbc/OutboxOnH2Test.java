@@ -45,6 +45,7 @@ import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -538,6 +539,7 @@ class OutboxOnH2Test {
 
     /** After a failure a relay keeps nothing in memory, so it continues as another instance would. */
     @Test
+    @Tag("exhaustive")
     void aRelayFailsBetweenEveryTwoSteps() throws Exception {
         List<String> sent = new ArrayList<>();
         Outbox withoutRelay = shop.outbox(shop.database);
@@ -605,6 +607,7 @@ class OutboxOnH2Test {
 
     @Test
     @WithKafka(nodes = 3)
+    @Tag("exhaustive")
     void theTopicOfTheRelayHasThreeReplicas(ReferenceCluster kafka) throws Exception {
         assertReplicasOfTheRelayTopic(kafka, 3);
     }
@@ -672,6 +675,7 @@ class OutboxOnH2Test {
     }
 
     @Test
+    @Tag("exhaustive")
     void aLongerMaxBlockAppliesToThePositionTopicToo(ReferenceCluster kafka) throws Exception {
         sendOneRowAndClose();
         kafka.faults().on(ApiKey.DESCRIBE_CONFIGS).everyTime().delay(Duration.ofSeconds(11));

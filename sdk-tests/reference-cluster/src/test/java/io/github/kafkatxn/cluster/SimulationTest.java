@@ -1,6 +1,7 @@
 package io.github.kafkatxn.cluster;
 
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -10,6 +11,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * the test contains the seed; {@code -Dsimulation.seed=N} repeats it. The profile {@code simulation} runs more steps.
  */
 @Timeout(3600)
+@Tag("exhaustive")
 class SimulationTest {
     private static final int STEPS = Integer.getInteger("simulation.steps", 500);
     private static final int ROUNDS = Integer.getInteger("simulation.rounds", 2);

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -101,6 +102,7 @@ class ClusterCommandIT {
                     --data=pom.xml           | cannot create the data folder pom.xml: a file has this name
                     --ports=1                | Unknown option: '--ports=1'
                     """)
+    @Tag("exhaustive")
     void mistakesLeadToOneSentence(String options, String message) throws Exception {
         List<String> arguments = new ArrayList<>(List.of(options.split(" ")));
         if (!options.contains("--port")) {

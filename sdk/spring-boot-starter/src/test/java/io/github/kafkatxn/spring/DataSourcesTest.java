@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -186,6 +187,7 @@ class DataSourcesTest {
     }
 
     @Test
+    @Tag("exhaustive")
     void aDatabaseThatAnswersAfterTheStartStillReportsItsMissingTable() {
         new JdbcTemplate(first).execute("DROP TABLE kafka_txn_positions");
         CompletableFuture<Boolean> answer = new CompletableFuture<>();

@@ -22,6 +22,7 @@ import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -202,6 +203,7 @@ class MalformedRequestsTest {
     }
 
     @Test
+    @Tag("exhaustive")
     void nodeStopsReadingFromAClientThatReadsNoResponses(ReferenceCluster cluster) throws IOException {
         FaultRule seen = cluster.faults()
                 .on(ApiKey.API_VERSIONS)
