@@ -78,6 +78,15 @@ class SdkArchitectureTest {
             .because("only this package must be checked when the internals of kafka-clients change");
 
     @ArchTest
+    static final ArchRule optionalModulesOfTheJdkStayOptional = noClasses()
+            .that()
+            .haveNameNotMatching(".*[.]internal[.].*[.](Sql|Postgres)[^.]*")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("java.sql..", "javax.sql..", "java.net.http..")
+            .because("an application on the module path may lack these modules; use SqlExceptions");
+
+    @ArchTest
     static final ArchRule noClassCallsSleep = noClasses()
             .should()
             .callMethod(Thread.class, "sleep", long.class)

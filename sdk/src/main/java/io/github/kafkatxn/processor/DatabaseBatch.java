@@ -2,12 +2,11 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
 import io.github.kafkatxn.internal.client.RecordSize;
-import io.github.kafkatxn.internal.client.SqlFailures;
+import io.github.kafkatxn.internal.client.SqlExceptions;
 import io.github.kafkatxn.internal.client.TransformConfigException;
 import io.github.kafkatxn.internal.stored.StoredOutputs;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import io.github.kafkatxn.processor.StopReason.Kind;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -236,8 +235,7 @@ final class DatabaseBatch<K, V> {
     }
 
     private static boolean rejectsRecord(Throwable cause) {
-        return cause instanceof RejectedRecordException
-                || (cause instanceof SQLException sql && SqlFailures.isInvalidAndClosesConnection(sql));
+        return cause instanceof RejectedRecordException || SqlExceptions.isInvalidAndClosesConnection(cause);
     }
 
     private void failed(Exception thrown) {

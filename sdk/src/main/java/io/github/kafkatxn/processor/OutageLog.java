@@ -1,8 +1,8 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.Causes;
+import io.github.kafkatxn.internal.client.SqlExceptions;
 import io.github.kafkatxn.processor.OutputTopics.MissingTopicException;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
@@ -55,10 +55,7 @@ final class OutageLog {
         Object system = cause instanceof OutageException
                 ? Stream.of(cause.getStackTrace()).limit(3).toList()
                 : cause.getClass();
-        String sqlState = Causes.find(thrown, SQLException.class::isInstance) instanceof SQLException sql
-                ? String.valueOf(sql.getSQLState())
-                : "";
-        List<Object> problem = List.of(system, sqlState, record.queue.partition.topic());
+        List<Object> problem = List.of(system, SqlExceptions.state(thrown), record.queue.partition.topic());
         long now = System.nanoTime();
         String message = Causes.of(thrown).map(Throwable::getMessage).collect(Collectors.joining("\n"));
         Warning last = warnings.get(problem);

@@ -4,8 +4,6 @@ import java.io.IOException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
-import java.net.http.HttpTimeoutException;
-import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -34,6 +32,8 @@ public final class OutageExceptions {
     private static final Set<String> OTHER_LIBRARIES = Set.of(
             // A serializer can throw this exception in a TransactionalProducer or a pool, too.
             "io.github.kafkatxn.processor.OutageException",
+            // An application on the module path may lack the module java.net.http.
+            "java.net.http.HttpTimeoutException",
             "io.netty.handler.timeout.ReadTimeoutException",
             "io.netty.handler.timeout.WriteTimeoutException",
             "io.netty.channel.unix.Errors$NativeIoException",
@@ -86,7 +86,6 @@ public final class OutageExceptions {
     public static boolean isOutage(Throwable exception) {
         return exception instanceof SocketException
                 || exception instanceof SocketTimeoutException
-                || exception instanceof HttpTimeoutException
                 || exception instanceof SSLException
                 || exception instanceof UnknownHostException
                 || exception instanceof java.util.concurrent.TimeoutException
@@ -101,7 +100,7 @@ public final class OutageExceptions {
                 || Causes.isInstance(exception, OTHER_LIBRARIES)
                 || isSpringDataOutage(exception)
                 || (exception instanceof IOException && isHttpClientOutage(exception))
-                || (exception instanceof SQLException sql && SqlFailures.isOutage(sql));
+                || SqlExceptions.isOutage(exception);
     }
 
     /**
@@ -155,7 +154,6 @@ public final class OutageExceptions {
 
     /** For SQL, the state decides, because Spring also uses these classes for some errors that a record causes. */
     private static boolean isSpringDataOutage(Throwable exception) {
-        return Causes.isInstance(exception, SPRING_DATA)
-                && Causes.of(exception).noneMatch(SQLException.class::isInstance);
+        return Causes.isInstance(exception, SPRING_DATA) && Causes.of(exception).noneMatch(SqlExceptions::isSql);
     }
 }
