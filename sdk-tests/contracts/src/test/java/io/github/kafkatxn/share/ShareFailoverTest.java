@@ -9,13 +9,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.cluster.fault.LoggedRequest;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.wire.Interrupts;
 import io.github.kafkatxn.wire.LostRequest;
+import io.github.kafkatxn.wire.MisroutingProxy;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -52,6 +56,47 @@ class ShareFailoverTest {
                     .hasSizeGreaterThan(batch.acknowledgements().size());
             assertThat(fixture.statesAfterTransaction(GROUP, IN)).isEmpty();
             assertThat(fixture.outputs()).containsExactly("in-0/0", "in-0/1");
+        }
+    }
+
+    @Test
+    void aConnectionThatMissesTheLeaderIsReplaced() throws IOException {
+        Map<String, Object> properties = new HashMap<>();
+        try (ShareCluster fixture = new ShareCluster(properties);
+                MisroutingProxy proxy = new MisroutingProxy(fixture.cluster);
+                GroupMember member = fixture.member(GROUP)) {
+            fixture.produce(IN, 1);
+            GroupMember.Batch batch = member.pollRecords(1);
+            properties.put("bootstrap.servers", proxy.address(1));
+            try (var producer = fixture.producer(Duration.ofSeconds(30))) {
+                proxy.route(0, 1);
+                fixture.whenRetried(() -> proxy.route(0, 0));
+                Transaction<String, String> transaction =
+                        producer.beginTransaction().orElseThrow();
+                assertThat(member.send(transaction, batch)).isEmpty();
+                transaction.commit().orElseThrow();
+            }
+
+            assertThat(fixture.requests())
+                    .extracting(LoggedRequest::node)
+                    .startsWith(1)
+                    .endsWith(0);
+            assertThat(fixture.statesAfterTransaction(GROUP, IN)).isEmpty();
+        }
+    }
+
+    @Test
+    void anErrorOfApiVersionsIsNoMissingCapability() {
+        try (ShareCluster fixture = new ShareCluster();
+                GroupMember member = fixture.member(GROUP)) {
+            fixture.produce(IN, 1);
+            GroupMember.Batch batch = member.pollRecords(1);
+            // Only the connections to the leaders use this version.
+            FaultRule error =
+                    fixture.cluster.faults().on(ApiKey.API_VERSIONS).version(3).answerWith(Errors.UNKNOWN_SERVER_ERROR);
+
+            assertThat(member.send(fixture.begin(), batch)).isEmpty();
+            assertThat(error.hits()).isOne();
         }
     }
 

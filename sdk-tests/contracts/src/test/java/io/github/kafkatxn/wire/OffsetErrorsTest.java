@@ -146,7 +146,7 @@ class OffsetErrorsTest {
 
             List<String> requests = cluster.requests().onAny().fromClients().clientId("producer-id").list().stream()
                     .map(LoggedRequest::api)
-                    .filter(api -> !api.equals("EndTxn"))
+                    .filter(api -> !api.equals("EndTxn") && !api.equals("ApiVersions"))
                     .toList();
             assertThat(requests).containsExactly("TxnOffsetCommit", request, "TxnOffsetCommit");
         }

@@ -64,8 +64,8 @@ final class OffsetsFixture implements AutoCloseable {
         createTopic("out", 1);
         committed(IN); // The first request for a group creates __consumer_offsets, which takes a moment.
         ProducerSettings settings = ProducerSettings.builder()
-                .properties(properties)
                 .bootstrapServers(cluster.bootstrapServers())
+                .properties(properties)
                 .transactionalId("id")
                 .callTimeout(callTimeout)
                 .listener(new TransactionListener() {

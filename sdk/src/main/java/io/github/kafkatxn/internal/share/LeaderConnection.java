@@ -1,13 +1,18 @@
 package io.github.kafkatxn.internal.share;
 
 import java.nio.ByteBuffer;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.DisconnectException;
+import org.apache.kafka.common.errors.InvalidMetadataException;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.network.ByteBufferSend;
 import org.apache.kafka.common.network.NetworkSend;
 import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
@@ -34,6 +39,7 @@ final class LeaderConnection {
     private Consumer<ByteBuffer> responseHandler = response -> {};
     private Optional<String> missing = Optional.empty();
     private @Nullable RuntimeException failure;
+    private boolean mayLeadToWrongBroker;
 
     LeaderConnection(Node node) {
         this.node = node;
@@ -66,11 +72,30 @@ final class LeaderConnection {
         return missing;
     }
 
+    /**
+     * A broker that does not lead or know a partition may not be {@link #node}, for example after a stale DNS entry.
+     */
+    void noteErrors(Collection<Errors> errors) {
+        mayLeadToWrongBroker = errors.stream().anyMatch(error -> error.exception() instanceof InvalidMetadataException);
+    }
+
+    /** {@return false if a new connection may reach the right broker, or find that a missing feature was enabled} */
+    boolean isReusable() {
+        return missing.isEmpty() && !mayLeadToWrongBroker;
+    }
+
     void sendApiVersions(Selector selector, int correlationId, String clientId) {
         RequestHeader header = new RequestHeader(ApiKeys.API_VERSIONS, API_VERSIONS_VERSION, clientId, correlationId);
         ApiVersionsRequest request = new ApiVersionsRequest.Builder(API_VERSIONS_VERSION).build(API_VERSIONS_VERSION);
-        responseHandler = response -> missing = ShareCapability.missing(
-                ((ApiVersionsResponse) AbstractResponse.parseResponse(response, header)).data());
+        responseHandler = response -> {
+            ApiVersionsResponseData versions =
+                    ((ApiVersionsResponse) AbstractResponse.parseResponse(response, header)).data();
+            Errors error = Errors.forCode(versions.errorCode());
+            if (error != Errors.NONE && error != Errors.UNSUPPORTED_VERSION) {
+                throw new DisconnectException("node " + node + " has answered ApiVersions with " + error);
+            }
+            missing = ShareCapability.missing(versions);
+        };
         state = State.WAITING_FOR_RESPONSE;
         selector.send(new NetworkSend(id(node), request.toSend(header)));
     }

@@ -3,7 +3,6 @@ package io.github.kafkatxn.internal.share;
 import io.github.kafkatxn.internal.client.ClientCompatibility;
 import io.github.kafkatxn.internal.wire.Deadline;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -13,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.CommonClientConfigs;
+import org.apache.kafka.clients.DefaultHostResolver;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicIdPartition;
@@ -36,6 +36,7 @@ import org.apache.kafka.common.utils.Utils;
  */
 final class LeaderConnections {
     private final Map<String, LeaderConnection> byId = new HashMap<>();
+    private final BrokerAddresses addresses = new BrokerAddresses(new DefaultHostResolver());
     private final ReentrantLock lock = new ReentrantLock();
     private final Metrics metrics = new Metrics();
     private final Selector selector;
@@ -89,10 +90,11 @@ final class LeaderConnections {
             Map<LeaderConnection, Map<TopicIdPartition, Errors>> responses = new HashMap<>();
             requests.forEach((connection, request) -> {
                 int id = ++correlationId;
-                connection.send(
-                        selector,
-                        request.toBytes(id, clientId),
-                        response -> responses.put(connection, request.read(response, id)));
+                connection.send(selector, request.toBytes(id, clientId), response -> {
+                    Map<TopicIdPartition, Errors> errors = request.read(response, id);
+                    connection.noteErrors(errors.values());
+                    responses.put(connection, errors);
+                });
             });
             awaitResponses(requests.keySet(), deadline);
             return responses;
@@ -139,21 +141,16 @@ final class LeaderConnections {
     private LeaderConnection connectionTo(Node node) {
         String id = LeaderConnection.id(node);
         LeaderConnection present = byId.get(id);
-        if (present != null && present.missing().isEmpty()) {
+        if (present != null && present.isReusable()) {
             return present;
         }
         if (present != null) {
-            // Connects again, because an administrator may have enabled the missing feature.
             byId.remove(id);
             selector.close(id);
         }
         LeaderConnection connection = new LeaderConnection(node);
-        InetSocketAddress address = new InetSocketAddress(node.host(), node.port());
         try {
-            if (address.isUnresolved()) {
-                throw new IOException("the DNS does not know its host name");
-            }
-            selector.connect(id, address, sendBuffer, receiveBuffer);
+            selector.connect(id, addresses.next(node), sendBuffer, receiveBuffer);
             byId.put(id, connection);
         } catch (IOException e) {
             connection.fail(new DisconnectException("node " + node + " cannot be reached", e));
@@ -213,6 +210,8 @@ final class LeaderConnections {
     private void read(LeaderConnection connection, NetworkReceive receive) {
         try {
             connection.receive(receive.payload());
+        } catch (DisconnectException e) {
+            drop(connection, e);
         } catch (RuntimeException e) {
             drop(connection, new KafkaException("cannot read the response of node " + connection.node, e));
         }

@@ -3,6 +3,7 @@ package io.github.kafkatxn.internal.wire;
 import io.github.kafkatxn.internal.client.ClientCompatibility;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -19,6 +20,7 @@ import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
@@ -36,11 +38,13 @@ public final class BrokerConnections {
 
     private final CountDownLatch closed = new CountDownLatch(1);
     private final NetworkLoop loop;
+    private final KnownBrokers brokers;
     private final Metrics metrics;
     private final Thread thread;
 
-    private BrokerConnections(NetworkLoop loop, Metrics metrics, String clientId) {
+    private BrokerConnections(NetworkLoop loop, KnownBrokers brokers, Metrics metrics, String clientId) {
         this.loop = loop;
+        this.brokers = brokers;
         this.metrics = metrics;
         this.thread = new Thread(loop, THREAD + clientId);
         thread.setDaemon(true);
@@ -81,7 +85,10 @@ public final class BrokerConnections {
         KafkaClient client = ClientCompatibility.newNetworkClient(config, clientId, metrics, requestTimeout, brokers);
         try {
             return new BrokerConnections(
-                    new NetworkLoop(client, brokers, requestTimeout, loginsNeverBlock(config)), metrics, clientId);
+                    new NetworkLoop(client, brokers, requestTimeout, loginsNeverBlock(config)),
+                    brokers,
+                    metrics,
+                    clientId);
         } catch (OutOfMemoryError noThread) {
             Utils.closeQuietly(client, "network client");
             metrics.close();
@@ -117,6 +124,15 @@ public final class BrokerConnections {
             loop.submit(pending);
         }
         return uninterruptibly(() -> await(pending, deadline));
+    }
+
+    /**
+     * Fetches the brokers and the cluster id, unless a recent response has contained them. Throws like {@link #send}.
+     */
+    void discoverBrokers(Deadline deadline) {
+        if (brokers.isOutdated()) {
+            send(null, new MetadataRequest.Builder(List.of(), false), deadline);
+        }
     }
 
     private ClientResponse await(PendingRequest pending, Deadline deadline) throws InterruptedException {

@@ -40,6 +40,7 @@ final class GroupCoordinators {
     }
 
     private Node lookUp(String group, Deadline deadline) {
+        connections.discoverBrokers(deadline);
         Coordinator coordinator = CoordinatorLookup.find(connections, CoordinatorType.GROUP, group, deadline);
         Errors error = Errors.forCode(coordinator.errorCode());
         if (error == Errors.GROUP_AUTHORIZATION_FAILED) {

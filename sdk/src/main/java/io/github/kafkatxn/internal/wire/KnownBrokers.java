@@ -1,9 +1,12 @@
 package io.github.kafkatxn.internal.wire;
 
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.ClientUtils;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.ManualMetadataUpdater;
@@ -11,22 +14,29 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.errors.DisconnectException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.MetadataResponse;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The brokers for requests that any broker can answer: those of the last Metadata response, and those of
  * {@code bootstrap.servers}. The client needs the latter to find a cluster whose brokers were all replaced.
  *
- * <p>Only the thread that runs the network client uses this class.
+ * <p>Only the thread that runs the network client changes this object.
  */
 final class KnownBrokers extends ManualMetadataUpdater {
     private final AbstractConfig config;
+    private final Map<Integer, Node> brokers = new HashMap<>();
     private List<Node> bootstrap = List.of();
+    private @Nullable String clusterId;
+    private boolean rebootstrapRequired;
+    private volatile Deadline expiry = Deadline.in(Duration.ZERO);
 
     KnownBrokers(AbstractConfig config) {
         this.config = config;
     }
 
-    /** Resolves the host names of {@code bootstrap.servers} on the first call. */
+    /** Resolves the host names of {@code bootstrap.servers} on the first call, and after a rebootstrap. */
     void resolveBootstrapServers() {
         if (bootstrap.isEmpty()) {
             List<Node> nodes = new ArrayList<>();
@@ -34,14 +44,56 @@ final class KnownBrokers extends ManualMetadataUpdater {
                 nodes.add(new Node(-1 - nodes.size(), address.getHostString(), address.getPort()));
             }
             bootstrap = nodes;
-            setNodes(nodes);
         }
     }
 
-    void update(Collection<Node> brokers) {
-        List<Node> nodes = new ArrayList<>(brokers);
-        nodes.addAll(bootstrap);
-        setNodes(nodes);
+    void update(MetadataResponse response) {
+        rebootstrapRequired = response.data().errorCode() == Errors.REBOOTSTRAP_REQUIRED.code();
+        if (!rebootstrapRequired && !response.brokers().isEmpty()) {
+            brokers.clear();
+            response.brokers().forEach(this::add);
+            clusterId = response.clusterId();
+            long maxAge = config.getLong(CommonClientConfigs.METADATA_MAX_AGE_CONFIG);
+            expiry = Deadline.in(Duration.ofMillis(Math.min(maxAge, Integer.MAX_VALUE)));
+        }
+    }
+
+    /** Adds the target of a request. At a rebootstrap, the network client closes only connections to known brokers. */
+    void add(Node broker) {
+        brokers.put(broker.id(), broker);
+    }
+
+    /**
+     * {@return whether the brokers are unknown, or older than {@code metadata.max.age.ms}} Any thread may call this.
+     */
+    boolean isOutdated() {
+        return expiry.hasPassed();
+    }
+
+    @Override
+    public List<Node> fetchNodes() {
+        return Stream.concat(brokers.values().stream(), bootstrap.stream()).toList();
+    }
+
+    /** With this id, a broker can reject a connection that was meant for another broker or cluster (KIP-1242). */
+    @Override
+    public @Nullable String clusterId() {
+        return clusterId;
+    }
+
+    /** The client needs no rebootstrap after a timeout, because it never forgets the bootstrap servers. */
+    @Override
+    public boolean needsRebootstrap(long now, long triggerMillis) {
+        return rebootstrapRequired;
+    }
+
+    @Override
+    public void rebootstrap(long now) {
+        brokers.clear();
+        bootstrap = List.of();
+        clusterId = null;
+        rebootstrapRequired = false;
+        expiry = Deadline.in(Duration.ZERO);
     }
 
     private List<InetSocketAddress> addresses() {

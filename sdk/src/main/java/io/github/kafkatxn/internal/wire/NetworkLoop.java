@@ -220,15 +220,21 @@ final class NetworkLoop implements Runnable {
     }
 
     private void poll(long timeoutMillis) {
-        client.poll(timeoutMillis, Time.SYSTEM.milliseconds()).forEach(this::updateBrokers);
-        inFlight.removeIf(PendingRequest::isCompletedByClient);
-    }
-
-    private void updateBrokers(ClientResponse response) {
-        if (response.responseBody() instanceof MetadataResponse metadata
-                && !metadata.brokers().isEmpty()) {
-            brokers.update(metadata.brokers());
+        for (ClientResponse response : client.poll(timeoutMillis, Time.SYSTEM.milliseconds())) {
+            if (response.responseBody() instanceof MetadataResponse metadata) {
+                brokers.update(metadata);
+            }
         }
+        for (PendingRequest request : inFlight) {
+            if (request.mayHaveReachedWrongBroker()) {
+                client.disconnect(request.destination());
+            }
+        }
+        if (brokers.needsRebootstrap(0, 0)) {
+            // The client closes its connections in its next poll. That must not fail the next request.
+            client.poll(0, Time.SYSTEM.milliseconds());
+        }
+        inFlight.removeIf(PendingRequest::isCompletedByClient);
     }
 
     private void closeTimedOutConnections() {
@@ -267,6 +273,7 @@ final class NetworkLoop implements Runnable {
 
     private @Nullable Node target(PendingRequest request, long now) {
         if (request.node != null) {
+            brokers.add(request.node);
             return request.node;
         }
         brokers.resolveBootstrapServers();

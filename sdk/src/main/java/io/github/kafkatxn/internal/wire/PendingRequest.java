@@ -1,16 +1,27 @@
 package io.github.kafkatxn.internal.wire;
 
+import java.util.Collections;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.ClientResponse;
 import org.apache.kafka.clients.RequestCompletionHandler;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.DisconnectException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.jspecify.annotations.Nullable;
 
 /** A request and its future response. */
 final class PendingRequest implements RequestCompletionHandler {
+    /** A broker that is not the coordinator, or belongs to another cluster, answers with one of these errors. */
+    private static final Set<Errors> WRONG_BROKER = Set.of(
+            Errors.NOT_COORDINATOR,
+            Errors.COORDINATOR_NOT_AVAILABLE,
+            Errors.UNKNOWN_TOPIC_ID,
+            Errors.UNKNOWN_TOPIC_OR_PARTITION);
+
     /** The broker for this request, or null for any broker. */
     final @Nullable Node node;
 
@@ -22,6 +33,7 @@ final class PendingRequest implements RequestCompletionHandler {
 
     private boolean connecting;
     private boolean completedByClient;
+    private boolean wrongBroker;
 
     PendingRequest(@Nullable Node node, AbstractRequest.Builder<?> builder) {
         this.node = node;
@@ -68,6 +80,14 @@ final class PendingRequest implements RequestCompletionHandler {
         return completedByClient;
     }
 
+    /**
+     * {@return whether the response suggests that the connection leads to another broker than {@link #node}} A stale
+     * DNS entry can cause that, and only a new connection ends it. Only for the thread that runs the network client.
+     */
+    boolean mayHaveReachedWrongBroker() {
+        return wrongBroker;
+    }
+
     @Override
     public void onComplete(ClientResponse result) {
         completedByClient = true;
@@ -79,6 +99,11 @@ final class PendingRequest implements RequestCompletionHandler {
             fail(new DisconnectException("node " + result.destination() + " has not answered " + builder.apiKey().name
                     + (result.wasTimedOut() ? " in time" : ": the connection was lost")));
         } else {
+            // All brokers answer a Metadata request alike.
+            wrongBroker = node != null
+                    && builder.apiKey() != ApiKeys.METADATA
+                    && !Collections.disjoint(
+                            WRONG_BROKER, result.responseBody().errorCounts().keySet());
             response.complete(result);
         }
     }
