@@ -387,7 +387,7 @@
             <goals>
               <goal>clean</goal>
             </goals>
-            <phase>process-test-sources</phase>
+            <phase>generate-test-sources</phase>
             <configuration>
               <skip>${gates.skip}</skip>
               <excludeDefaultDirectories>true</excludeDefaultDirectories>
@@ -433,7 +433,7 @@
             <goals>
               <goal>compile</goal>
             </goals>
-            <phase>process-test-classes</phase>
+            <phase>process-test-sources</phase>
             <configuration>
               <skipMain>${gates.skip}</skipMain>
               <showWarnings>true</showWarnings>

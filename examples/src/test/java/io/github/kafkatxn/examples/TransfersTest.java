@@ -8,12 +8,14 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import java.time.Duration;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** An example of tests for an application. Each test has its own cluster, to which normal Kafka clients connect. */
 @Timeout(120)
 @WithKafka
+@Tag("exhaustive")
 class TransfersTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

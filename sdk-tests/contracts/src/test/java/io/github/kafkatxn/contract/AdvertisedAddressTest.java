@@ -9,9 +9,11 @@ import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import java.time.Duration;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The first broker answers, but advertises an address that the client cannot reach, as often happens with Docker. */
+@Tag("exhaustive")
 class AdvertisedAddressTest {
 
     @Test

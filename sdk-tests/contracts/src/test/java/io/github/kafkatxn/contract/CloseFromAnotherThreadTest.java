@@ -21,10 +21,12 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Another thread closes the producer. */
 @WithKafka
+@Tag("exhaustive")
 class CloseFromAnotherThreadTest {
     @Test
     @SuppressWarnings("FutureReturnValueIgnored") // The transaction is aborted.

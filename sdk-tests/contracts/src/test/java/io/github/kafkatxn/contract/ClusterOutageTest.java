@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Failures of brokers must not stop the processor, create dead letters, or delay other partitions. */
+@Tag("exhaustive")
 class ClusterOutageTest extends ProcessorContract {
     @AutoClose
     private final ReferenceClusterTarget target = new ReferenceClusterTarget(
@@ -39,7 +40,6 @@ class ClusterOutageTest extends ProcessorContract {
 
     /** For slow brokers, the processor doubles its transaction timeout of 10 s. These brokers allow only 15 s. */
     @Test
-    @Tag("exhaustive")
     void aSlowBrokerWithALowMaximumTransactionTimeoutDoesNotStopTheProcessor() throws InterruptedException {
         Topics topics = topics(1);
         feed(topics, 0, 5);

@@ -38,6 +38,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A processor reports the real cause of a failure, even if the transform hides it or a commit is in doubt. */
+@Tag("exhaustive")
 class FailureCauseTest extends ProcessorContract {
     @AutoClose
     private final ReferenceClusterTarget target = ReferenceClusterTarget.start(2);
@@ -219,7 +220,6 @@ class FailureCauseTest extends ProcessorContract {
     }
 
     @Test
-    @Tag("exhaustive")
     void aCommitStaysInDoubtIfTheLaneLosesItsPartitions() {
         Topics topics = topics(1);
         FaultRule lost =
@@ -296,7 +296,6 @@ class FailureCauseTest extends ProcessorContract {
     }
 
     @Test
-    @Tag("exhaustive")
     void aSlowBatchIsNotBlamedOnItsLastRecord() {
         Topics topics = topics(1);
         feed(topics, 0, 5);

@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Temporary errors of the brokers do not stop a processor. Neither do the errors that a restarted member receives until
  * the group has removed its crashed predecessor.
  */
+@Tag("exhaustive")
 class GroupErrorsTest extends ProcessorContract {
     /** After this time the group removes a crashed member. */
     private static final Duration SESSION = Duration.ofSeconds(6);
@@ -87,7 +88,6 @@ class GroupErrorsTest extends ProcessorContract {
 
     @ParameterizedTest
     @MethodSource("requests")
-    @Tag("exhaustive")
     void oneUnknownServerErrorDoesNotStopTheProcessor(Protocol protocol, ApiKey api) {
         Topics topics = topics(1);
         feedUniqueKeys(topics, 0, 20);
@@ -200,7 +200,6 @@ class GroupErrorsTest extends ProcessorContract {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("exhaustive")
     void membersWithAGroupInstanceIdSurviveAPauseOfTheirCoordinator(Protocol protocol) throws InterruptedException {
         Topics topics = topics(2);
         feedAll(topics, 10);
@@ -224,7 +223,6 @@ class GroupErrorsTest extends ProcessorContract {
 
     /** Between the two errors the member polls successfully, but there is nothing to commit. */
     @Test
-    @Tag("exhaustive")
     void rareErrorsOnAnIdleTopicDoNotStopTheProcessor() throws InterruptedException {
         Topics topics = topics(1);
         feedUniqueKeys(topics, 0, 3);
@@ -250,7 +248,6 @@ class GroupErrorsTest extends ProcessorContract {
 
     /** The first errors end without a commit of this member, because another member commits the record. */
     @Test
-    @Tag("exhaustive")
     void idleTimeBetweenFailedCommitsDoesNotStopTheProcessor() throws InterruptedException {
         Topics topics = topics(1);
         Duration giveUpAfter = Duration.ofSeconds(20);

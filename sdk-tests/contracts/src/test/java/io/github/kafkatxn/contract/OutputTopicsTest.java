@@ -49,6 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The configuration of an output topic is unusual, or changes while a processor runs. */
 @WithKafka
 @Timeout(180)
+@Tag("exhaustive")
 class OutputTopicsTest {
     private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
     private static final Topic<String, String> OUT = Topic.of("out", Serdes::String, Serdes::String);
@@ -82,7 +83,6 @@ class OutputTopicsTest {
     /** With compression, the brokers accept the outputs of the other records, which are even larger. */
     @ParameterizedTest
     @CsvSource({"none, 1", "lz4, 42000"})
-    @Tag("exhaustive")
     void aTooLargeOutputBetweenTinyOnesMakesADeadLetter(String compression, int goodBytes, ReferenceCluster kafka)
             throws Exception {
         kafka.createTopics("in:1", "dead:1");

@@ -44,6 +44,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A failure affects no other calls. The result is in doubt only if a commit was sent. */
+@Tag("exhaustive")
 class PoolFailuresTest extends ProducerContract {
     private static final Duration LONG = Duration.ofSeconds(60);
 
@@ -113,7 +114,6 @@ class PoolFailuresTest extends ProducerContract {
     /** The old batch keeps its turn with 44 s left after a transaction of 16 s, but not with 15 s after one of 25 s. */
     @ParameterizedTest
     @CsvSource({"16, 60, old", "25, 40, young"})
-    @Tag("exhaustive")
     void theNewestBatchComesFirstOnlyIfTheOldestOneExpiresSoon(int busySeconds, int timeoutSeconds, String next) {
         String out = topic("out");
         ProducerSettings.Builder settings = withCallTimeout(LONG)
@@ -136,7 +136,6 @@ class PoolFailuresTest extends ProducerContract {
     /** Each new producer must open its connections again, so the pool must not replace all producers too early. */
     @ParameterizedTest
     @CsvSource({"700, 500, 0", "1200, 5000, 8"})
-    @Tag("exhaustive")
     void callsSucceedAlthoughOpeningAConnectionIsSlow(int connectMillis, int timeoutMillis, int otherCallers) {
         try (ReferenceCluster kafka =
                 ReferenceCluster.start(ClusterSettings.builder().nodes(6).build())) {

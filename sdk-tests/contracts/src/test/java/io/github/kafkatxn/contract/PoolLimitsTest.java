@@ -25,9 +25,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A pool with default settings still commits if brokers are slow, topics are missing, or batches are large. */
+@Tag("exhaustive")
 class PoolLimitsTest extends ProducerContract {
     private static final Duration LONG = Duration.ofSeconds(60);
 

@@ -33,10 +33,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  * An input topic is deleted and created again between two requests of the consumer, so that no request fails. The
  * committed offsets then point to records of the new topic that were never processed. Only the topic id differs.
  */
+@Tag("exhaustive")
 class RecreatedInputTopicTest {
 
     @Nested
-    @Tag("exhaustive")
     class OnTransactionVersion1 extends OnReferenceCluster {
         OnTransactionVersion1() {
             super(1);

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Timeout;
 /** When the processor calls the transform again for each record of a batch, and when it does not. */
 @WithKafka
 @Timeout(180)
+@Tag("exhaustive")
 class RejectedBatchTest {
     private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
     private static final Topic<String, String> OUT = Topic.of("out", Serdes::String, Serdes::String);
@@ -70,7 +71,6 @@ class RejectedBatchTest {
     }
 
     @Test
-    @Tag("exhaustive")
     void aBatchWithEndlessOutputsContinuesOneByOne(ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1");
         kafka.produce("in", null, "a");
@@ -118,7 +118,6 @@ class RejectedBatchTest {
     }
 
     @Test
-    @Tag("exhaustive")
     void onlyTheRecordWhoseOutputsAreSlowIsReported(ReferenceCluster kafka) {
         kafka.createTopics("in:1", "other:1", "out:1", "slow:1");
         kafka.produce("in", null, "a");
@@ -157,7 +156,6 @@ class RejectedBatchTest {
     /** Each abort needs half of the transaction timeout, which cannot grow. */
     @Test
     @WithKafka(properties = "transaction.max.timeout.ms=4000")
-    @Tag("exhaustive")
     void aRejectedOutputIsFoundAlthoughTheBrokersAreSlow(ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1", "dead:1");
         kafka.produce("in", null, "a");
@@ -188,7 +186,6 @@ class RejectedBatchTest {
     }
 
     @Test
-    @Tag("exhaustive")
     void aBatchThatHasOnlyWaitedForASlowCommitIsNotDivided(ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1");
         kafka.produce("in", null, "a");

@@ -20,6 +20,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** A broker returns UNKNOWN_SERVER_ERROR or no response during {@code init()}. In most cases this is temporary. */
 @Timeout(180)
 @WithKafka
+@Tag("exhaustive")
 class ServerErrorDuringInitTest {
 
     @ParameterizedTest

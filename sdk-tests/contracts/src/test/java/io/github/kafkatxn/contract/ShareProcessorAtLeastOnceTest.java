@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * On a cluster that cannot include acknowledgements in a transaction, the processor acknowledges records after the
  * commit. If that fails, outputs may exist twice, and the processor reports it. No record is lost.
  */
+@Tag("exhaustive")
 class ShareProcessorAtLeastOnceTest extends ShareFaults {
     ShareProcessorAtLeastOnceTest() {
         super(2);
@@ -182,7 +183,6 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
 
     /** The member loses its records, so only its producers notice that the brokers are still unavailable. */
     @Test
-    @Tag("exhaustive")
     void aProcessorGivesUpIfTheBrokersStopDuringATransaction() {
         Topics topics = shareTopicsWithShortLocks();
         feed(topics, 0, 1);
@@ -227,7 +227,6 @@ class ShareProcessorAtLeastOnceTest extends ShareFaults {
 
     /** Each release adds a delivery, also to the records whose transform has not started. */
     @Test
-    @Tag("exhaustive")
     void failedAcknowledgementsDoNotUseUpTheDeliveriesOfWaitingRecords() {
         Topics topics = shareTopics(1);
         feed(topics, 0, 150);

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * to transactions (KIP-1289). Each record still has exactly one output or dead letter, and the group does not deliver
  * it again.
  */
+@Tag("exhaustive")
 class ShareProcessorFaultsTest extends ShareFaults {
 
     /** The partition whose leader moves or stops. */
@@ -138,7 +139,6 @@ class ShareProcessorFaultsTest extends ShareFaults {
 
     /** The consumer returns the records of one broker at a time. The locks of others would end in the meantime. */
     @Test
-    @Tag("exhaustive")
     void noRecordsOfOtherBrokersAreAcquiredDuringASlowBatch() {
         Topics topics = replicatedShareTopics(3);
         // The lock is shorter than the time to process the batches of two brokers.
@@ -227,7 +227,6 @@ class ShareProcessorFaultsTest extends ShareFaults {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("exhaustive")
     void aStoppedLeaderDuringABatchDuplicatesNoRecord(Role role) {
         Topics topics = replicatedShareTopics(1);
         feed(topics, 0, 20);
@@ -326,7 +325,6 @@ class ShareProcessorFaultsTest extends ShareFaults {
     }
 
     @Test
-    @Tag("exhaustive")
     void aSlowTransformBetweenTwoFailedTransactionsDoesNotStopTheProcessor() {
         Topics topics = shareTopics(1);
         feed(topics, 0, 1);

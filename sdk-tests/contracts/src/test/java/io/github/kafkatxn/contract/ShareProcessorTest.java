@@ -16,6 +16,7 @@ class ShareProcessorTest {
     }
 
     @Nested
+    @Tag("exhaustive")
     class OnReferenceClusterWithoutTheKip extends OnReferenceClusterOfVersion {
         OnReferenceClusterWithoutTheKip() {
             super(2, Guarantee.AT_LEAST_ONCE);

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Slow records do not delay other partitions, and records with the same key stay in order. */
+@Tag("exhaustive")
 class SlowRecordsTest extends ProcessorContract {
     @AutoClose
     private final ReferenceClusterTarget target = ReferenceClusterTarget.start(2);
@@ -38,7 +39,6 @@ class SlowRecordsTest extends ProcessorContract {
     }
 
     @Test
-    @Tag("exhaustive")
     void theLogShowsWhereATransformWaitsLongBeforeItsTimeout() {
         Topics topics = topics(1);
         feed(topics, 0, 1);
@@ -58,7 +58,6 @@ class SlowRecordsTest extends ProcessorContract {
 
     /** With one worker, attempts that wait for a connection timeout must leave time for the other partition. */
     @Test
-    @Tag("exhaustive")
     void anUnavailableDatabaseWithSlowTimeoutsDoesNotStopOtherPartitions() {
         Topics topics = topics(7);
         IntStream.range(1, 7).forEach(partition -> feedUniqueKeys(topics, partition, 1));
@@ -104,7 +103,6 @@ class SlowRecordsTest extends ProcessorContract {
 
     /** More than 64 MB of outputs wait for the first record, so the lane limits its memory. */
     @Test
-    @Tag("exhaustive")
     void recordsWithTheSameKeyNeverRunTogetherWhileManyOutputsWait() {
         Topics topics = topics(1);
         List<String> sameKeys =
@@ -156,7 +154,6 @@ class SlowRecordsTest extends ProcessorContract {
 
     /** The batch is too slow. The processor then transforms its records one by one, and each has the whole time. */
     @Test
-    @Tag("exhaustive")
     void theRecordsOfABatchThatTakesTooLongAreTransformedOneByOne() {
         Topics topics = topics(1);
         feedUniqueKeys(topics, 0, 20);

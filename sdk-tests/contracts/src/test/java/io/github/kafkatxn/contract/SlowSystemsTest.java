@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** If another system or the brokers answer late, good records do not become dead letters. */
+@Tag("exhaustive")
 class SlowSystemsTest extends ProcessorContract {
     @AutoClose
     private final ReferenceClusterTarget target = ReferenceClusterTarget.start(2);
@@ -60,7 +61,6 @@ class SlowSystemsTest extends ProcessorContract {
 
     /** The listener delays the lane for longer than a transform may ignore an interrupt. */
     @Test
-    @Tag("exhaustive")
     void aTransformThatTheLaneInterruptsLateIsAttemptedAgain() {
         Topics topics = topics(1);
         feed(topics, 0, 1);
@@ -90,7 +90,6 @@ class SlowSystemsTest extends ProcessorContract {
     }
 
     @Test
-    @Tag("exhaustive")
     void aTransformThatIgnoresTheInterruptStopsTheProcessorWithItsStackTrace() throws InterruptedException {
         Topics topics = topics(1);
         feed(topics, 0, 1);
@@ -135,7 +134,6 @@ class SlowSystemsTest extends ProcessorContract {
 
     /** The transform catches the exception of {@code send}, and throws another one without a cause. */
     @Test
-    @Tag("exhaustive")
     void aTransformMayReplaceTheExceptionOfSendWhileTheBrokersAreAway() {
         Topics topics = topics(1);
         feed(topics, 0, 1);

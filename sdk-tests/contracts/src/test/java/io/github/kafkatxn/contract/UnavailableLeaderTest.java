@@ -18,10 +18,12 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.RoundRobinPartitioner;
 import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A stopped broker leaves partitions with one replica without a leader. */
 @WithKafka(nodes = 3)
+@Tag("exhaustive")
 class UnavailableLeaderTest {
     @Test
     void aProcessorWarnsAndDoesNotFloodTheOtherBrokers(ReferenceCluster kafka) {

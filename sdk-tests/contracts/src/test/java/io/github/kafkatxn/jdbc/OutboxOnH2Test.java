@@ -54,6 +54,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The outbox and its relay on H2 and the reference cluster. */
 @WithKafka
 @SuppressWarnings("NullAway.Init")
+@Tag("exhaustive")
 class OutboxOnH2Test {
     private Shop shop;
 
@@ -539,7 +540,6 @@ class OutboxOnH2Test {
 
     /** After a failure a relay keeps nothing in memory, so it continues as another instance would. */
     @Test
-    @Tag("exhaustive")
     void aRelayFailsBetweenEveryTwoSteps() throws Exception {
         List<String> sent = new ArrayList<>();
         Outbox withoutRelay = shop.outbox(shop.database);
@@ -607,7 +607,6 @@ class OutboxOnH2Test {
 
     @Test
     @WithKafka(nodes = 3)
-    @Tag("exhaustive")
     void theTopicOfTheRelayHasThreeReplicas(ReferenceCluster kafka) throws Exception {
         assertReplicasOfTheRelayTopic(kafka, 3);
     }
@@ -675,7 +674,6 @@ class OutboxOnH2Test {
     }
 
     @Test
-    @Tag("exhaustive")
     void aLongerMaxBlockAppliesToThePositionTopicToo(ReferenceCluster kafka) throws Exception {
         sendOneRowAndClose();
         kafka.faults().on(ApiKey.DESCRIBE_CONFIGS).everyTime().delay(Duration.ofSeconds(11));

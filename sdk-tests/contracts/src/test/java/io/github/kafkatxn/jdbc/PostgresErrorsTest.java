@@ -11,6 +11,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * no translations, so each test also replaces the text, as {@code lc_messages} does.
  */
 @SuppressWarnings("NullAway.Init")
+@Tag("exhaustive")
 public class PostgresErrorsTest {
     private static Postgres postgres;
 

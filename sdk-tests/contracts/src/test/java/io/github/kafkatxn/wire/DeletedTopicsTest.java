@@ -14,12 +14,14 @@ import java.time.Duration;
 import java.util.Map;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** An input topic is deleted before its offsets are sent. The call ends at its deadline, and names the topic. */
 @Timeout(180)
 @WithKafka
+@Tag("exhaustive")
 class DeletedTopicsTest {
 
     @Test

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** A connection fails, the coordinator moves, the thread is interrupted, or the producer is closed. */
 @Timeout(180)
 @WithKafka
+@Tag("exhaustive")
 class OffsetConnectionsTest {
 
     @ParameterizedTest

@@ -27,6 +27,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Error codes of TxnOffsetCommit, FindCoordinator and Metadata, and the errors that the caller gets. */
 @Timeout(180)
 @WithKafka
+@Tag("exhaustive")
 class OffsetErrorsTest {
 
     @ParameterizedTest

@@ -25,12 +25,14 @@ import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The producer sends offsets by topic name if it cannot use topic ids, and reports the reason to its listener. */
 @Timeout(180)
 @WithKafka
+@Tag("exhaustive")
 class OffsetsByTopicNameTest {
 
     @Test

@@ -28,6 +28,7 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** The group of a consumer that polls on another thread rebalances while a transaction sends its offsets. */
 @Timeout(180)
 @WithKafka
+@Tag("exhaustive")
 class RebalanceDuringOffsetsTest {
 
     /** The consumer learns its new generation only after the coordinator has rejected the old one. */

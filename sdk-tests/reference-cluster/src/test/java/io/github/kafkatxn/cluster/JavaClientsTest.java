@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kafka's own clients consume records, transform them and produce the results in transactions. */
 @Timeout(120)
+@Tag("exhaustive")
 class JavaClientsTest {
     private static final int RECORDS = 100;
 
@@ -58,7 +59,6 @@ class JavaClientsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"consumer", "classic"})
-    @Tag("exhaustive")
     void oldestSupportedClientCopiesRecordsInTransactions(String protocol) throws Exception {
         ClusterSettings settings = ClusterSettings.builder().nodes(3).build();
         try (ReferenceCluster cluster = ReferenceCluster.start(settings);

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Errors of TxnShareAcknowledge (KIP-1289). */
 @Timeout(120)
+@Tag("exhaustive")
 class TransactionalShareErrorsTest {
     @Test
     void acknowledgementWithoutALockIsRefused() throws Exception {

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the packaged jar: its options, its messages and its exit status. */
 @Timeout(120)
+@Tag("exhaustive")
 class ClusterCommandIT {
 
     @Test
@@ -102,7 +103,6 @@ class ClusterCommandIT {
                     --data=pom.xml           | cannot create the data folder pom.xml: a file has this name
                     --ports=1                | Unknown option: '--ports=1'
                     """)
-    @Tag("exhaustive")
     void mistakesLeadToOneSentence(String options, String message) throws Exception {
         List<String> arguments = new ArrayList<>(List.of(options.split(" ")));
         if (!options.contains("--port")) {

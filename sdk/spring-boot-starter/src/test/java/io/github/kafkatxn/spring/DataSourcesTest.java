@@ -47,6 +47,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** With any wrapper and any number of data sources, a repeated record is booked once, or the processor stops. */
+@Tag("exhaustive")
 class DataSourcesTest {
     @AutoClose
     private static final ReferenceCluster KAFKA = ReferenceCluster.start();
@@ -187,7 +188,6 @@ class DataSourcesTest {
     }
 
     @Test
-    @Tag("exhaustive")
     void aDatabaseThatAnswersAfterTheStartStillReportsItsMissingTable() {
         new JdbcTemplate(first).execute("DROP TABLE kafka_txn_positions");
         CompletableFuture<Boolean> answer = new CompletableFuture<>();

@@ -40,6 +40,7 @@ import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -74,6 +75,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** Hibernate delays statements and lock checks until the commit. */
 @WithKafka
+@Tag("exhaustive")
 class JpaTest {
     @Test
     void anOptimisticLockTakesEffectForEachRecord(ReferenceCluster kafka) {

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Timeout(120)
 @WithKafka
+@Tag("exhaustive")
 class MalformedRequestsTest {
 
     @AfterEach
@@ -203,7 +204,6 @@ class MalformedRequestsTest {
     }
 
     @Test
-    @Tag("exhaustive")
     void nodeStopsReadingFromAClientThatReadsNoResponses(ReferenceCluster cluster) throws IOException {
         FaultRule seen = cluster.faults()
                 .on(ApiKey.API_VERSIONS)
