@@ -495,6 +495,23 @@
 
   <profiles>
     <profile>
+      <!-- mvn -B verify -Pexhaustive: only the tests that "mvn -B verify" leaves out -->
+      <id>exhaustive</id>
+      <!-- Moves these modules to the front, which keeps the two busiest apart: examples and contracts. -->
+      <modules>
+        <module>examples</module>
+        <module>sdk/spring-boot-starter</module>
+        <module>sdk-tests/standalone-cluster</module>
+        <module>examples/bank</module>
+      </modules>
+      <properties>
+        <groups>exhaustive</groups>
+        <gates.skip>true</gates.skip>
+        <gates.test.plugin />
+        <gates.test.warnings />
+      </properties>
+    </profile>
+    <profile>
       <id>all-modules</id>
       <activation>
         <property>
@@ -612,16 +629,6 @@
           </plugin>
         </plugins>
       </build>
-    </profile>
-    <profile>
-      <!-- mvn -B verify -Pexhaustive: only the tests that "mvn -B verify" leaves out -->
-      <id>exhaustive</id>
-      <properties>
-        <groups>exhaustive</groups>
-        <gates.skip>true</gates.skip>
-        <gates.test.plugin />
-        <gates.test.warnings />
-      </properties>
     </profile>
     <profile>
       <id>one-test</id>
