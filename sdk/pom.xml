@@ -40,6 +40,13 @@
       <artifactId>jspecify</artifactId>
     </dependency>
     <dependency>
+      <!-- For @GuardedBy. -->
+      <groupId>com.google.errorprone</groupId>
+      <artifactId>error_prone_annotations</artifactId>
+      <version>${errorprone.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
       <optional>true</optional>

@@ -120,7 +120,7 @@ class SdkArchitectureTest {
     }
 
     private static boolean isApi(JavaClass type) {
-        boolean internal = type.getPackageName().startsWith(ROOT + "internal");
+        boolean internal = type.getPackageName().contains(".internal");
         boolean packageInfo = type.getSimpleName().equals("package-info");
         return !internal && !packageInfo && isVisible(type);
     }

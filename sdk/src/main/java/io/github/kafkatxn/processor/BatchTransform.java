@@ -8,8 +8,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
  *
  * <p>The rules of {@link RecordTransform} apply to the batch as a whole. The processor calls the transform again for
  * each record of a batch if a broker rejects an output, or if the brokers accept only some of the outputs in time and
- * sending them again does not help. These calls can run during or after the calls for later batches; the outputs still
- * keep their order.
+ * sending them again does not help. These calls can run after the calls for later batches; the outputs still keep their
+ * order.
  *
  * @param <K> key type of the input
  * @param <V> value type of the input

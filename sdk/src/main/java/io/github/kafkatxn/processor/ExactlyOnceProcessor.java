@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor;
 
+import io.github.kafkatxn.processor.internal.settings.Settings;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -53,7 +54,7 @@ public final class ExactlyOnceProcessor extends Processor {
      */
     public Map<TopicPartition, Long> positions() {
         Map<TopicPartition, Long> positions = new HashMap<>();
-        lanes.forEach(lane -> positions.putAll(lane.commits.positions()));
+        lanes.forEach(lane -> positions.putAll(lane.positions()));
         return positions;
     }
 

@@ -2,6 +2,16 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.preflight.Preflight;
 import io.github.kafkatxn.processor.StopReason.Kind;
+import io.github.kafkatxn.processor.internal.Lane;
+import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
+import io.github.kafkatxn.processor.internal.cluster.ClusterCheck;
+import io.github.kafkatxn.processor.internal.core.AccessRefusals;
+import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.settings.Checks;
+import io.github.kafkatxn.processor.internal.settings.Settings;
+import io.github.kafkatxn.processor.internal.shell.Clock;
+import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
+import io.github.kafkatxn.processor.internal.shell.StopSignal;
 import io.github.kafkatxn.result.PreflightProblem;
 import java.time.Duration;
 import java.util.Collection;
@@ -17,7 +27,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reads records, transforms them and writes the outputs in transactions, until it is stopped.
@@ -28,20 +37,17 @@ import org.slf4j.LoggerFactory;
  * <p>Any thread may call its methods.
  */
 public abstract sealed class Processor implements AutoCloseable permits ExactlyOnceProcessor, ShareProcessor {
-    private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
+    private static final Logger LOG = ProcessorLog.LOGGER;
     private static final String RESTART_ADVICE = " (Correct the cause before you restart the processor. Each restart "
             + "increases the delivery count of the acquired records. At maxDeliveries, "
             + "they become dead letters.)";
 
-    final Settings settings;
-    final StopSignal stop;
-    final AdminQueries cluster;
+    private final Clock clock = Clock.system();
+    private final Settings settings;
+    private final StopSignal stop;
+    private final AdminQueries cluster;
     final ClusterCheck check;
-    final AccessRefusals refusals;
     final List<Lane> lanes;
-
-    /** Held while a lane creates a consumer. Kafka runs one login at a time; a stop waits only for the running one. */
-    final Object consumerCreation = new Object();
 
     private final AtomicInteger openLanes;
     private final AtomicBoolean started = new AtomicBoolean();
@@ -49,13 +55,23 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
 
     Processor(Settings settings) {
         this.settings = settings;
-        this.stop = new StopSignal(settings.shutdownTimeout);
-        this.cluster = new AdminQueries(settings, stop);
-        this.check = new ClusterCheck(settings, cluster);
-        this.refusals = new AccessRefusals(settings.giveUpAfter);
+        this.stop = new StopSignal(settings.shutdownTimeout, clock);
+        this.cluster = new AdminQueries(settings, stop, clock);
+        this.check = new ClusterCheck(settings, cluster, clock);
+
         this.openLanes = new AtomicInteger(settings.lanes);
+        var common = new Lane.Common(
+                settings,
+                clock,
+                stop,
+                cluster,
+                check,
+                new AccessRefusals(settings.giveUpAfter),
+                new Object(),
+                this::stop,
+                this::laneClosed);
         this.lanes = IntStream.range(0, settings.lanes)
-                .mapToObj(number -> new Lane(this, number))
+                .mapToObj(number -> new Lane(common, number))
                 .toList();
     }
 
@@ -80,7 +96,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
      * @throws IllegalArgumentException if the timeout is outside of its range
      */
     public final List<PreflightProblem> preflight(Duration timeout, Collection<String> outputTopics) {
-        Settings.require(
+        Checks.require(
                 timeout.compareTo(Duration.ofHours(1)) <= 0 && timeout.compareTo(Duration.ofMillis(1)) >= 0,
                 "the preflight timeout " + timeout + " must be from 1 ms to 1 hour");
         String id = settings.name + "/preflight";
@@ -120,7 +136,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
             try {
                 lane.start();
             } catch (Throwable e) {
-                stop(StopReason.unexpected("the start of a thread", e));
+                stop(StopReasons.unexpected("the start of a thread", e));
                 lane.neverStarted();
             }
         }
@@ -154,7 +170,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
             }
         }
         StopReason known = reason.get();
-        return known != null ? known : StopReason.requested();
+        return known != null ? known : StopReasons.requested();
     }
 
     private boolean addShutdownHook(Thread hook) {
@@ -211,10 +227,10 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
      * discards their outputs.
      */
     public final void stop() {
-        stop(StopReason.requested());
+        stop(StopReasons.requested());
     }
 
-    final void stop(StopReason why) {
+    private void stop(StopReason why) {
         boolean first = reason.compareAndSet(null, why);
         try {
             logStop(why, first);
@@ -260,12 +276,12 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
      * @throws InterruptedException if the calling thread is interrupted
      */
     public final Optional<StopReason> awaitStop(Duration timeout) throws InterruptedException {
-        long start = System.nanoTime();
+        long start = clock.nanos();
         if (stop.pause(timeout)) {
             return Optional.empty();
         }
         for (Lane lane : lanes) {
-            Duration left = timeout.isNegative() ? Duration.ZERO : timeout.minusNanos(System.nanoTime() - start);
+            Duration left = timeout.isNegative() ? Duration.ZERO : timeout.minusNanos(clock.nanos() - start);
             if (!started.get() || !lane.awaitEnd(Collections.min(List.of(left, stop.remaining())))) {
                 break;
             }
@@ -309,7 +325,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
         }
     }
 
-    final void laneClosed() {
+    private void laneClosed() {
         if (openLanes.decrementAndGet() == 0) {
             cluster.close();
             LOG.info(

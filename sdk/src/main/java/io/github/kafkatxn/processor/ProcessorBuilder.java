@@ -1,23 +1,20 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.internal.client.ClientVersion;
-import io.github.kafkatxn.internal.client.OutageExceptions;
+import io.github.kafkatxn.processor.internal.settings.Checks;
+import io.github.kafkatxn.processor.internal.settings.Options;
+import io.github.kafkatxn.processor.internal.settings.Settings;
+import io.github.kafkatxn.processor.internal.settings.TopicTransform;
 import io.github.kafkatxn.producer.TransactionListener;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the settings of a processor. {@link #build()} checks them, also against each other. Not thread-safe.
@@ -26,44 +23,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProcessorBuilder<P extends Processor> {
     private final Function<Settings, P> create;
-    final boolean shareGroup;
-    final String groupId;
-    final Map<String, Object> consumerProperties = new LinkedHashMap<>();
-    final Map<String, Object> producerProperties = new LinkedHashMap<>();
-    final Map<String, TopicTransform<?, ?>> routes = new LinkedHashMap<>();
-    final Set<ProcessorListener> listeners = new LinkedHashSet<>();
-    final Set<TransactionListener> transactionListeners = new LinkedHashSet<>();
-
-    @Nullable
-    String deadLetterTopic;
-
-    @Nullable
-    String instance;
-
-    @Nullable
-    ThreadFactory threadFactory;
-
-    int lanes = 1;
-    int parallelism = 1;
-    TransformOrder order = TransformOrder.KEY;
-    int maxAttempts = 3;
-
-    @Nullable
-    Integer maxDeliveries;
-
-    boolean atLeastOnce;
-    Predicate<String> formerGroups = group -> false;
-    Duration commitInterval = Duration.ofMillis(10);
-    Duration transformTimeout = Duration.ofMinutes(5);
-    Duration shutdownTimeout = Duration.ofSeconds(30);
-    Duration giveUpAfter = Duration.ofDays(365);
-    final List<Predicate<Throwable>> outages = new ArrayList<>(List.of(OutageExceptions::isOutage));
+    final Options options;
 
     ProcessorBuilder(String bootstrapServers, String groupId, boolean shareGroup, Function<Settings, P> create) {
         this.create = create;
         // The consumer trims the id, and the admin client must ask for the offsets of the same group.
-        this.groupId = Objects.requireNonNull(groupId, "groupId").trim();
-        this.shareGroup = shareGroup;
+        this.options = new Options(Objects.requireNonNull(groupId, "groupId").trim(), shareGroup);
         clientProperty("bootstrap.servers", bootstrapServers);
     }
 
@@ -92,8 +57,8 @@ public final class ProcessorBuilder<P extends Processor> {
      * @throws IllegalArgumentException for a share group
      */
     public <K, V> ProcessorBuilder<P> on(Topic<K, V> topic, DatabaseTransform<K, V> transform) {
-        Settings.require(
-                !shareGroup,
+        Checks.require(
+                !options.shareGroup,
                 "a database transform needs an ExactlyOnceProcessor: the database stores one position for each"
                         + " partition, but a share group delivers records in any order");
         return route(new TopicTransform<>(topic, null, null, Objects.requireNonNull(transform, "transform")));
@@ -118,7 +83,8 @@ public final class ProcessorBuilder<P extends Processor> {
 
     private ProcessorBuilder<P> route(TopicTransform<?, ?> route) {
         String topic = route.topic().name();
-        Settings.require(routes.putIfAbsent(topic, route) == null, "the topic " + topic + " already has a transform");
+        Checks.require(
+                options.routes.putIfAbsent(topic, route) == null, "the topic " + topic + " already has a transform");
         return this;
     }
 
@@ -135,7 +101,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> deadLetterTopic(String topic) {
-        this.deadLetterTopic = Objects.requireNonNull(topic, "deadLetterTopic");
+        options.deadLetterTopic = Objects.requireNonNull(topic, "deadLetterTopic");
         return this;
     }
 
@@ -151,7 +117,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> instance(String name) {
-        this.instance = Objects.requireNonNull(name, "instance");
+        options.instance = Objects.requireNonNull(name, "instance");
         return this;
     }
 
@@ -163,7 +129,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> lanes(int lanes) {
-        this.lanes = lanes;
+        options.lanes = lanes;
         return this;
     }
 
@@ -176,7 +142,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> parallelism(int transforms) {
-        return parallelism(transforms, order);
+        return parallelism(transforms, options.order);
     }
 
     /**
@@ -187,8 +153,8 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> parallelism(int transforms, TransformOrder order) {
-        this.parallelism = transforms;
-        this.order = Objects.requireNonNull(order, "order");
+        options.parallelism = transforms;
+        options.order = Objects.requireNonNull(order, "order");
         return this;
     }
 
@@ -205,7 +171,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> threadFactory(ThreadFactory factory) {
-        this.threadFactory = Objects.requireNonNull(factory, "threadFactory");
+        options.threadFactory = Objects.requireNonNull(factory, "threadFactory");
         return this;
     }
 
@@ -220,7 +186,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> commitInterval(Duration interval) {
-        this.commitInterval = interval;
+        options.commitInterval = interval;
         return this;
     }
 
@@ -241,7 +207,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> transformTimeout(Duration timeout) {
-        this.transformTimeout = timeout;
+        options.transformTimeout = timeout;
         return this;
     }
 
@@ -257,7 +223,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> maxAttempts(int attempts) {
-        this.maxAttempts = attempts;
+        options.maxAttempts = attempts;
         return this;
     }
 
@@ -279,7 +245,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> outage(Predicate<Throwable> predicate) {
-        outages.add(Objects.requireNonNull(predicate, "outage"));
+        options.outages.add(Objects.requireNonNull(predicate, "outage"));
         return this;
     }
 
@@ -295,7 +261,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> formerGroups(Predicate<String> predicate) {
-        formerGroups = Objects.requireNonNull(predicate, "formerGroups");
+        options.formerGroups = Objects.requireNonNull(predicate, "formerGroups");
         return this;
     }
 
@@ -316,7 +282,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> giveUpAfter(Duration time) {
-        this.giveUpAfter = time;
+        options.giveUpAfter = time;
         return this;
     }
 
@@ -329,7 +295,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> shutdownTimeout(Duration timeout) {
-        this.shutdownTimeout = timeout;
+        options.shutdownTimeout = timeout;
         return this;
     }
 
@@ -343,7 +309,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> atLeastOnce() {
-        this.atLeastOnce = true;
+        options.atLeastOnce = true;
         return this;
     }
 
@@ -357,7 +323,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> maxDeliveries(int deliveries) {
-        this.maxDeliveries = deliveries;
+        options.maxDeliveries = deliveries;
         return this;
     }
 
@@ -369,7 +335,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> consumerProperty(String name, Object value) {
-        put(consumerProperties, name, value);
+        put(options.consumerProperties, name, value);
         return this;
     }
 
@@ -381,7 +347,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> producerProperty(String name, Object value) {
-        put(producerProperties, name, value);
+        put(options.producerProperties, name, value);
         return this;
     }
 
@@ -404,7 +370,7 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> listener(ProcessorListener listener) {
-        listeners.add(Objects.requireNonNull(listener, "listener"));
+        options.listeners.add(Objects.requireNonNull(listener, "listener"));
         return listener instanceof TransactionListener both ? transactionListener(both) : this;
     }
 
@@ -416,9 +382,9 @@ public final class ProcessorBuilder<P extends Processor> {
      * @return this
      */
     public ProcessorBuilder<P> transactionListener(TransactionListener listener) {
-        transactionListeners.add(Objects.requireNonNull(listener, "listener"));
+        options.transactionListeners.add(Objects.requireNonNull(listener, "listener"));
         if (listener instanceof ProcessorListener both) {
-            listeners.add(both);
+            options.listeners.add(both);
         }
         return this;
     }
@@ -432,12 +398,12 @@ public final class ProcessorBuilder<P extends Processor> {
      * @throws RuntimeException if a config provider fails
      */
     public P build() {
-        if (shareGroup) {
+        if (options.shareGroup) {
             ClientVersion.checkForShareGroups();
         } else {
             ClientVersion.check();
         }
-        return create.apply(Settings.of(this));
+        return create.apply(Settings.of(options));
     }
 
     private static void put(Map<String, Object> properties, String name, Object value) {

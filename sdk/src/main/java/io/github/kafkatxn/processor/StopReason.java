@@ -1,7 +1,5 @@
 package io.github.kafkatxn.processor;
 
-import io.github.kafkatxn.internal.client.Causes;
-import io.github.kafkatxn.internal.error.ErrorBuilder;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.ErrorClassifier;
@@ -10,9 +8,6 @@ import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.util.Map;
 import java.util.Optional;
-import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.config.ConfigException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Why a processor has stopped.
@@ -66,62 +61,6 @@ public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
          */
         @Deprecated
         public static final Kind DUPLICATE_INSTANCE = DUPLICATE_GROUP_INSTANCE_ID;
-    }
-
-    static StopReason of(Kind kind, String message) {
-        return new StopReason(kind, message, Optional.empty());
-    }
-
-    static StopReason of(Kind kind, String message, Throwable cause) {
-        return new StopReason(kind, message, Optional.of(cause));
-    }
-
-    static StopReason requested() {
-        return of(Kind.REQUESTED, "The application, a signal or an interrupt has requested the stop.");
-    }
-
-    /** Creates the reason for an error that a person has to fix. The message of the error says what to change. */
-    static StopReason of(TxnError error) {
-        boolean configuration = error.category() == ErrorCategory.INVALID_CONFIGURATION
-                || (error.operation() == Operation.INIT && error.cause() instanceof KafkaException);
-        // The processor ends its transactions itself.
-        String change = error.nextStep()
-                .replace("abort an open transaction or close the producer, and ", "")
-                .replaceFirst("close this producer, (change .*?), then create one[^)]*\\)", "$1 before trying again");
-        // A ConfigException has its own advice.
-        String message = error.cause() instanceof ConfigException
-                ? error.description()
-                : ErrorBuilder.from(error).nextStep(change).build().message();
-        return of(configuration ? Kind.CONFIGURATION : Kind.UNEXPECTED, message, error.cause());
-    }
-
-    /**
-     * Creates the reason for an unexpected exception.
-     *
-     * @param where names the code that has thrown it
-     */
-    static StopReason unexpected(String where, Throwable thrown) {
-        // If a client cannot be created, only the cause of its exception says why.
-        Throwable cause = thrown instanceof KafkaException && thrown.getCause() != null ? thrown.getCause() : thrown;
-        String message = Causes.withAll("Unexpected exception in " + where + ": " + cause, cause);
-        try {
-            TxnError error = ErrorClassifier.classify(Operation.INIT, cause, Condition.NEW);
-            return error.category() == ErrorCategory.INVALID_CONFIGURATION
-                    ? of(error)
-                    : of(Kind.UNEXPECTED, message, cause);
-        } catch (Throwable classes) {
-            // A class of the classifier cannot be loaded. The processor still needs a reason.
-            return of(Kind.UNEXPECTED, message, cause);
-        }
-    }
-
-    /**
-     * Removes the period at the end of an exception, so that a message can continue with the next sentence. Only some
-     * exceptions end with a period.
-     */
-    static String withoutPeriod(@Nullable Object exception) {
-        String text = String.valueOf(exception);
-        return text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
     }
 
     /** {@return whether the application, a signal or an interrupt has requested the stop} */

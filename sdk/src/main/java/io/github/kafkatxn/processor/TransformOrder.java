@@ -3,8 +3,8 @@ package io.github.kafkatxn.processor;
 /**
  * Which records of a consumer group wait for each other before their transform starts. With every order, the processor
  * sends the outputs in the order of their input partition. If a broker rejects an output, the processor calls the
- * transform again, possibly during or after the calls for later records. It also does so if the brokers repeatedly
- * accept only some outputs of a {@link BatchTransform}.
+ * transform again, possibly after the calls for later records. It also does so if the brokers repeatedly accept only
+ * some outputs of a {@link BatchTransform}.
  */
 public enum TransformOrder {
     /**

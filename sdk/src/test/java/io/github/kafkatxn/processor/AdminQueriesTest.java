@@ -2,6 +2,10 @@ package io.github.kafkatxn.processor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
+import io.github.kafkatxn.processor.internal.settings.Settings;
+import io.github.kafkatxn.processor.internal.shell.Clock;
+import io.github.kafkatxn.processor.internal.shell.StopSignal;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
@@ -19,8 +23,10 @@ class AdminQueriesTest {
     @Test
     void closeReturnsWhileACallbackUsesTheClient() {
         Settings settings = Settings.of(ExactlyOnceProcessor.builder("localhost:1", "group")
-                .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {}));
-        AdminQueries queries = new AdminQueries(settings, new StopSignal(Duration.ofSeconds(1)));
+                .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {})
+                .options);
+        Clock clock = Clock.system();
+        AdminQueries queries = new AdminQueries(settings, new StopSignal(Duration.ofSeconds(1), clock), clock);
         CompletableFuture<?> callback = Objects.requireNonNull(
                         queries.offsets(Set.of(PARTITION), OffsetSpec.latest(), IsolationLevel.READ_COMMITTED)
                                 .get(PARTITION))

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.metrics.TransactionMetrics;
+import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -101,7 +102,7 @@ class ProcessorBuilderTest {
         "delivery.timeout.ms, 120000, 120000"
     })
     void theDefaultTransactionTimeoutFitsTheOtherTimeouts(String name, int value, long expected) {
-        Settings settings = Settings.of(builder("localhost:9092").producerProperty(name, value));
+        Settings settings = settings(builder("localhost:9092").producerProperty(name, value));
 
         assertThat(settings.producer.transactionTimeout()).hasMillis(expected);
     }
@@ -109,7 +110,7 @@ class ProcessorBuilderTest {
     @ParameterizedTest
     @CsvSource({"30000, 60000, 30005", "60000, 120000, 60005", "10000, 60000, 30000"})
     void theDefaultDeliveryTimeoutHasRoomForTheRequestTimeout(int request, int transaction, int expected) {
-        Settings settings = Settings.of(builder("localhost:9092")
+        Settings settings = settings(builder("localhost:9092")
                 .producerProperty("request.timeout.ms", request)
                 .producerProperty("transaction.timeout.ms", transaction));
 
@@ -127,7 +128,7 @@ class ProcessorBuilderTest {
 
     @Test
     void noClientWaitsForeverForATokenService() {
-        Settings settings = Settings.of(builder("localhost:9092")
+        Settings settings = settings(builder("localhost:9092")
                 .clientProperty("sasl.oauthbearer.token.endpoint.url", "http://localhost:1")
                 .clientProperty("sasl.login.connect.timeout.ms", 500));
 
@@ -143,7 +144,7 @@ class ProcessorBuilderTest {
     /** The processor doubles the transaction timeout if the brokers are slow. */
     @Test
     void theDefaultTimeoutsOfSendsGrowWithTheTransactionTimeout() {
-        var doubled = Settings.of(builder("localhost:9092")).producer.toBuilder()
+        var doubled = settings(builder("localhost:9092")).producer.toBuilder()
                 .transactionTimeout(Duration.ofSeconds(20))
                 .build();
 
@@ -156,7 +157,7 @@ class ProcessorBuilderTest {
     void aTimeoutMayComeFromAConfigProviderAndEndWithASpace(@TempDir Path folder) throws IOException {
         Path file = Files.writeString(folder.resolve("kafka.properties"), "delivery=20000 ");
 
-        Settings settings = Settings.of(builder("localhost:9092")
+        Settings settings = settings(builder("localhost:9092")
                 .producerProperty("config.providers", "file")
                 .producerProperty("config.providers.file.class", FileConfigProvider.class.getName())
                 .producerProperty("delivery.timeout.ms", "${file:" + file + ":delivery}"));
@@ -170,13 +171,13 @@ class ProcessorBuilderTest {
         var builder = ExactlyOnceProcessor.builder("localhost:9092", " payments\n")
                 .on(Topic.of("in", Serdes::String, Serdes::String), (record, outputs) -> {});
 
-        assertThat(Settings.of(builder).groupId).isEqualTo("payments");
-        assertThat(Settings.of(builder).producer.transactionalId()).startsWith("payments/");
+        assertThat(settings(builder).groupId).isEqualTo("payments");
+        assertThat(settings(builder).producer.transactionalId()).startsWith("payments/");
     }
 
     @Test
     void propertiesMayHaveTheFormsThatKafkaAccepts() {
-        Settings settings = Settings.of(builder("localhost:9092")
+        Settings settings = settings(builder("localhost:9092")
                 .lanes(2)
                 .consumerProperty("auto.offset.reset", "latest ")
                 .consumerProperty("isolation.level", "read_committed ")
@@ -189,12 +190,12 @@ class ProcessorBuilderTest {
     @Test
     void theInstanceNameMustLeaveRoomForTheNumbersOfLaneAndProducer() {
         ProcessorBuilder<?> builder = builder("localhost:9092").lanes(1000);
-        int room = 10_000 - builder.groupId.length() - 1;
+        int room = 10_000 - builder.options.groupId.length() - 1;
 
         assertThatThrownBy(builder.instance("x".repeat(room))::build)
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContainingAll("instance name", "9990");
-        assertThat(Settings.of(builder.instance("x".repeat(room - 10)))
+        assertThat(settings(builder.instance("x".repeat(room - 10)))
                         .producer(999, 1)
                         .transactionalId())
                 .endsWith("x/999/1");
@@ -223,13 +224,13 @@ class ProcessorBuilderTest {
     @ParameterizedTest
     @CsvSource({"1, 8", "1000, 2"})
     void theProducersOfManyLanesHaveSmallerBuffers(int lanes, long mebibytes) {
-        assertThat(Settings.of(builder("localhost:9092").lanes(lanes)).producer.properties())
+        assertThat(settings(builder("localhost:9092").lanes(lanes)).producer.properties())
                 .containsEntry("buffer.memory", mebibytes << 20);
     }
 
     @Test
     void theConsumersOfManyLanesFetchLessAtOnce() {
-        assertThat(Settings.of(builder("localhost:9092").lanes(1_000)).consumerProperties)
+        assertThat(settings(builder("localhost:9092").lanes(1_000)).consumerProperties)
                 .containsEntry("fetch.max.bytes", 1 << 20);
     }
 
@@ -253,13 +254,13 @@ class ProcessorBuilderTest {
     void bothMethodsAddAListenerOfBothKindsOnce() {
         TransactionMetrics metrics = TransactionMetrics.create(new SimpleMeterRegistry());
         var builder = builder("localhost:9092").transactionListener(metrics);
-        assertThat(Settings.of(builder).listeners).containsExactly(metrics);
-        assertThat(Settings.of(builder.listener(metrics)).listeners).containsExactly(metrics);
+        assertThat(settings(builder).listeners).containsExactly(metrics);
+        assertThat(settings(builder.listener(metrics)).listeners).containsExactly(metrics);
     }
 
     @Test
     void aShareConsumerWaitsLongerForAResponseThanTheBrokerForRecords() {
-        assertThat(Settings.of(shareBuilder().consumerProperty("fetch.max.wait.ms", "15000")).consumerProperties)
+        assertThat(settings(shareBuilder().consumerProperty("fetch.max.wait.ms", "15000")).consumerProperties)
                 .containsEntry("request.timeout.ms", 30_000);
     }
 
@@ -277,5 +278,9 @@ class ProcessorBuilderTest {
                         .build()
                         .close())
                 .doesNotThrowAnyException();
+    }
+
+    private static Settings settings(ProcessorBuilder<?> builder) {
+        return Settings.of(builder.options);
     }
 }

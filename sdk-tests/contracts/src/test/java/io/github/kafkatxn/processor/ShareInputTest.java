@@ -9,18 +9,32 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.CapturedLog;
+import io.github.kafkatxn.processor.internal.Lane;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.LaneCore;
+import io.github.kafkatxn.processor.internal.core.PartitionQueue;
+import io.github.kafkatxn.processor.internal.core.PartitionRules;
+import io.github.kafkatxn.processor.internal.core.Result;
+import io.github.kafkatxn.processor.internal.core.TransactionContents;
+import io.github.kafkatxn.processor.internal.input.Input;
+import io.github.kafkatxn.processor.internal.settings.Settings;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
 import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
+import org.assertj.core.util.introspection.FieldSupport;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /**
  * A transaction of a share group ends while the thread of the lane is delayed, or after that thread has closed the
- * consumer. The tests delay the thread by holding the monitor of the {@link CommitQueue}.
+ * consumer. The tests delay the thread by holding the lock of the {@link SharedCore}.
  */
 class ShareInputTest {
     private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
@@ -31,28 +45,25 @@ class ShareInputTest {
     @AutoClose
     private final CapturedLog log = new CapturedLog();
 
-    /**
-     * A stopping lane closes its consumer when the commit queue is empty. A missing acknowledgement duplicates the
-     * output.
-     */
+    /** A stopping lane closes its consumer when its core is empty. A missing acknowledgement duplicates the output. */
     @Test
     @WithKafka
-    void theLaneCanAcknowledgeARecordBeforeItLeavesTheCommitQueue(ReferenceCluster kafka) {
+    void theLaneCanAcknowledgeARecordBeforeItLeavesTheCore(ReferenceCluster kafka) {
         FaultRule commit = kafka.faults().on(ApiKey.END_TXN).hold();
         FaultRule acknowledgement = kafka.faults().on(ApiKey.SHARE_ACKNOWLEDGE).observe();
         try (Processor processor = startWithOneRecord(kafka)) {
             Lane lane = processor.lanes.get(0);
             commit.awaitHit();
 
-            synchronized (lane.commits) {
+            part(lane, "core", SharedCore.class).tell(locked -> {
                 awaitBlockedLaneThread();
                 commit.release();
 
                 eventually("the acknowledgement").atMost(Duration.ofSeconds(8)).until(() -> {
-                    lane.input().serve(Duration.ofMillis(10));
+                    part(lane, "input", Input.class).serve(Duration.ofMillis(10));
                     return acknowledgement.hits() > 0;
                 });
-            }
+            });
         }
     }
 
@@ -65,16 +76,18 @@ class ShareInputTest {
             Lane lane = processor.lanes.get(0);
             acknowledgement.awaitHit();
 
-            synchronized (lane.commits) {
+            part(lane, "core", SharedCore.class).tell(locked -> {
                 awaitBlockedLaneThread();
                 acknowledgement.release();
                 eventually("the request to take the record back")
-                        .untilAsserted(() -> assertThat(lane.input())
-                                .extracting("requests.empty")
+                        .untilAsserted(() -> assertThat(part(lane, "input", Input.class))
+                                .extracting("requests.requests.empty")
                                 .isEqualTo(false));
 
-                assertThat(lane.input()).extracting("inTransaction", MAP).hasSize(1);
-            }
+                assertThat(part(lane, "input", Input.class))
+                        .extracting("commits.inTransaction", MAP)
+                        .hasSize(1);
+            });
             kafka.awaitLagZero("workers");
         }
     }
@@ -123,15 +136,12 @@ class ShareInputTest {
             kafka.awaitLagZero("workers");
         }
         assertThat(lane.awaitEnd(Duration.ofMinutes(1))).isTrue();
-        TransactionContents inDoubt = new TransactionContents();
-        inDoubt.records.add(new BufferedRecord(
-                new PartitionQueue(new TopicPartition("in", 0), lane.settings.route("in")),
-                new ConsumerRecord<>("in", 0, 1, new byte[0], new byte[0])));
+        TransactionContents inDoubt = transactionWithOneRecord(part(lane, "settings", Settings.class));
 
         // With this flag, each wait would throw an InterruptedException.
         Thread.currentThread().interrupt();
         try {
-            lane.input().wasCommitted(inDoubt);
+            part(lane, "input", Input.class).commits().wasCommitted(inDoubt);
         } finally {
             Thread.interrupted();
         }
@@ -167,9 +177,24 @@ class ShareInputTest {
 
     private void awaitBlockedLaneThread() {
         Thread thread = laneThread.join();
-        eventually("the lane waits for the monitor").until(() -> {
-            StackTraceElement[] stack = thread.getStackTrace();
-            return stack[0].getClassName().equals(CommitQueue.class.getName());
-        });
+        eventually("the lane waits for the lock")
+                .until(() -> Stream.of(thread.getStackTrace())
+                        .anyMatch(frame -> frame.getClassName().equals(SharedCore.class.getName())));
+    }
+
+    private static <T> T part(Lane lane, String name, Class<T> type) {
+        return FieldSupport.extraction().fieldValue(name, type, lane);
+    }
+
+    private static TransactionContents transactionWithOneRecord(Settings settings) {
+        LaneCore core = new LaneCore(settings.core(), 1 << 30, new SplittableRandom(0));
+        PartitionQueue queue = new PartitionQueue(new TopicPartition("in", 0), null, PartitionRules.SHARED_RECORD);
+        core.assigned(queue);
+        core.polled(queue, List.of(new BufferedRecord(queue, new ConsumerRecord<>("in", 0, 1, null, null))), null, 0);
+        core.transformed(core.nextTask(0), new Result(List.of(), 0, null));
+        core.takeTurn(0, 0);
+        TransactionContents contents = core.begin(0, 1, 0);
+        core.nextStep(contents, 0);
+        return contents;
     }
 }

@@ -1,0 +1,383 @@
+package io.github.kafkatxn.processor.internal;
+
+import io.github.kafkatxn.processor.ProcessorListener;
+import io.github.kafkatxn.processor.StopReason;
+import io.github.kafkatxn.processor.StopReason.Kind;
+import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
+import io.github.kafkatxn.processor.internal.cluster.ClusterCheck;
+import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
+import io.github.kafkatxn.processor.internal.cluster.OutputTopics;
+import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
+import io.github.kafkatxn.processor.internal.cluster.TopicLimits;
+import io.github.kafkatxn.processor.internal.commit.CommitLoop;
+import io.github.kafkatxn.processor.internal.commit.FailedOutputs;
+import io.github.kafkatxn.processor.internal.commit.LaneProducer;
+import io.github.kafkatxn.processor.internal.core.AccessRefusals;
+import io.github.kafkatxn.processor.internal.core.LaneCore;
+import io.github.kafkatxn.processor.internal.core.Phase;
+import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.input.ConsumerFactory;
+import io.github.kafkatxn.processor.internal.input.GroupInput;
+import io.github.kafkatxn.processor.internal.input.Input;
+import io.github.kafkatxn.processor.internal.input.ShareInput;
+import io.github.kafkatxn.processor.internal.settings.Settings;
+import io.github.kafkatxn.processor.internal.shell.BatchLog;
+import io.github.kafkatxn.processor.internal.shell.Clock;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import io.github.kafkatxn.processor.internal.shell.StopSignal;
+import io.github.kafkatxn.processor.internal.transform.DatabasePartitions;
+import io.github.kafkatxn.processor.internal.transform.Workers;
+import io.github.kafkatxn.result.TxnError;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InterruptException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/** One member of the group. Creates its parts, and starts and stops their threads. */
+public final class Lane {
+
+    private static final Logger LOG = ProcessorLog.LOGGER;
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(5);
+    private static final int PRODUCERS = 2;
+
+    /** The lane for which the current thread works. */
+    private static final ThreadLocal<@Nullable Lane> CURRENT = new ThreadLocal<>();
+
+    /** The number of running lanes of all processors. They share the heap. */
+    private static final AtomicInteger RUNNING = new AtomicInteger();
+
+    private interface ThreadBody {
+        void run() throws InterruptedException;
+    }
+
+    /**
+     * The objects that all lanes of a processor have in common.
+     *
+     * @param consumerCreation a lock. Kafka runs one login at a time; with it, a stop waits only for the running one
+     */
+    public record Common(
+            Settings settings,
+            Clock clock,
+            StopSignal stop,
+            AdminQueries cluster,
+            ClusterCheck check,
+            AccessRefusals refusals,
+            Object consumerCreation,
+            Consumer<StopReason> onStop,
+            Runnable onClosed) {}
+
+    private final Common common;
+    private final Settings settings;
+    private final StopSignal stop;
+    private final LaneContext context;
+    private final SharedCore core;
+    private final FailureBackoff backoff;
+    private final RecreatedTopicDetector detector;
+    private final OutputTopics outputTopics;
+    private final FailedOutputs failedOutputs;
+    private final DatabasePartitions databasePartitions;
+    private final Workers workers;
+    private final long heap = Runtime.getRuntime().maxMemory();
+
+    /** Complete before the lane starts its other threads. */
+    private final List<LaneProducer> producers = new ArrayList<>();
+
+    private final CountDownLatch connected = new CountDownLatch(PRODUCERS);
+
+    /** Counts the threads that still run: the polling thread, the workers and the commit loops. */
+    private final CountDownLatch running;
+
+    private volatile @Nullable Input input;
+
+    Input input() {
+        return Objects.requireNonNull(input);
+    }
+
+    public Lane(Common common, int number) {
+        this.common = common;
+        this.settings = common.settings();
+        this.stop = common.stop();
+        this.context = new LaneContext(settings, number, common.clock(), stop, this::stop);
+        this.core = new SharedCore(new LaneCore(settings.core(), partOfHeap(), new SplittableRandom()), common.clock());
+        this.backoff = new FailureBackoff(
+                context, common.refusals(), () -> producers.stream().noneMatch(LaneProducer::isConnecting));
+        this.detector = new RecreatedTopicDetector(context, common.cluster());
+        this.outputTopics = new OutputTopics(
+                context, common.cluster(), backoff, topic -> producers.get(0).partitionsFor(topic));
+        TopicLimits topicLimits = new TopicLimits(context, common.cluster());
+        BatchLog batchLog = new BatchLog(context);
+        this.failedOutputs = new FailedOutputs(context, core, outputTopics, topicLimits, batchLog);
+        this.databasePartitions = new DatabasePartitions(context, core, common.cluster(), detector);
+        this.workers = new Workers(context, core, outputTopics, topicLimits, databasePartitions, batchLog);
+        this.running = new CountDownLatch(1 + settings.parallelism + PRODUCERS);
+    }
+
+    public void start() {
+        Thread thread = new Thread(task("a lane", this::run), "kafka-txn-lane " + this);
+        // A new thread inherits this flag, for example from the common pool or a virtual thread.
+        thread.setDaemon(false);
+        thread.start();
+    }
+
+    private void run() {
+        int started = 0;
+        RUNNING.incrementAndGet();
+        try {
+            outputTopics.open();
+            for (int i = 0; i < PRODUCERS; i++) {
+                producers.add(new LaneProducer(context, i, core, backoff, outputTopics));
+            }
+            Input opened = openInput();
+            input = opened;
+            for (LaneProducer producer : producers) {
+                CommitLoop loop = new CommitLoop(
+                        context, core, producer, opened.commits(), backoff, failedOutputs, common.check());
+                LaneContext.daemon(
+                        "kafka-txn-commit " + this, task("a producer", () -> loop.run(connected::countDown)));
+                started++;
+            }
+            for (int i = 0; i < settings.parallelism; i++) {
+                startWorker(i, task("a transform", workers.add()::run));
+                started++;
+            }
+            if (awaitStart()) {
+                pollUntilStop(opened);
+            }
+            finish(opened);
+        } catch (Throwable e) {
+            // Request the stop first. Otherwise the other threads would try again with closed clients.
+            stopAfter("a lane", e);
+        } finally {
+            RUNNING.decrementAndGet();
+            close();
+            for (int i = started; i < PRODUCERS + settings.parallelism; i++) {
+                running.countDown();
+            }
+        }
+    }
+
+    private Input openInput() throws InterruptedException {
+        ConsumerFactory consumers = new ConsumerFactory(context, backoff, common.consumerCreation());
+        Input created = settings.shareGroup
+                ? new ShareInput(context, core, backoff, common.check(), consumers, workers::release)
+                : new GroupInput(context, core, backoff, common.cluster(), detector, consumers, workers::release);
+        created.open();
+        return created;
+    }
+
+    private void startWorker(int index, Runnable task) {
+        if (settings.threadFactory == null) {
+            LaneContext.daemon("kafka-txn-transform " + this + "/" + index, task);
+        } else {
+            Objects.requireNonNull(settings.threadFactory.newThread(task), "threadFactory has returned no thread")
+                    .start();
+        }
+    }
+
+    /**
+     * Waits until both transactional ids are initialised and all topics exist. The lane must not poll before, because
+     * it would keep partitions that it cannot process.
+     */
+    private boolean awaitStart() throws InterruptedException {
+        CompletableFuture<?> tables = databasePartitions.checkTables();
+        while (!tables.isDone() && !stop.isRequested()) {
+            stop.pause(CHECK_INTERVAL);
+        }
+        while (!stop.isRequested()) {
+            if (connected.await(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+                TxnError error = common.check().check();
+                if (error == null) {
+                    backoff.started();
+                    notifyListeners(listener -> listener.onStarted(
+                            context.number, common.check().guarantee().orElseThrow()));
+                    return true;
+                }
+                notifyListeners(listener -> listener.onStartDelayed(context.number, error));
+                backoff.waitBeforeRetry(error);
+            }
+        }
+        return false;
+    }
+
+    private void pollUntilStop(Input current) throws InterruptedException {
+        long knownHeap = 0;
+        while (!stop.isRequested()) {
+            long part = partOfHeap();
+            if (part != knownHeap) {
+                knownHeap = part;
+                core.tell(state -> state.setHeap(part));
+            }
+            workers.checkTimes();
+            current.poll();
+            Throwable damage = core.damage();
+            if (damage != null) {
+                stopAfter("a lane", damage);
+            }
+        }
+    }
+
+    private long partOfHeap() {
+        return heap / Math.max(settings.lanes, RUNNING.get());
+    }
+
+    /** Lets running transforms end, and commits the outputs. Interrupts transforms that take too long. */
+    private void finish(Input current) throws InterruptedException {
+        core.advanceTo(Phase.STOPPING);
+        while (core.ask(state -> state.partitions().stream().anyMatch(state::isWorkingOn)) && !stop.isPast(0.5)) {
+            current.serve(CHECK_INTERVAL);
+        }
+        if (core.ask(LaneCore::mustCommit)) {
+            LOG.warn(
+                    "{}: could not commit all outputs within half of the shutdown timeout. If a record stays"
+                            + " uncommitted, another instance or the next start processes it",
+                    this);
+        }
+        workers.interruptAll();
+    }
+
+    private void close() {
+        boolean interrupted = Thread.interrupted();
+        core.advanceTo(Phase.CLOSED);
+        workers.close();
+        outputTopics.close();
+        for (LaneProducer producer : producers) {
+            producer.close(closeTimeout(stop.remaining().dividedBy(3)));
+        }
+        Input current = input;
+        if (current != null) {
+            close(current, stop.remaining());
+        }
+        databasePartitions.close(stop.remaining().dividedBy(4));
+        notifyListeners(listener -> listener.onLag(context.number, 0));
+        context.clientsClosed();
+        common.onClosed().run();
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** If no broker answers, {@code close} of a consumer can exceed its timeout by seconds. An interrupt ends it. */
+    private void close(Input current, Duration remaining) {
+        CompletableFuture<Void> late = CompletableFuture.runAsync(
+                Thread.currentThread()::interrupt,
+                CompletableFuture.delayedExecutor(remaining.toMillis() / 2, TimeUnit.MILLISECONDS));
+        try {
+            current.close(closeTimeout(remaining.dividedBy(3)));
+        } catch (RuntimeException e) {
+            LOG.warn(
+                    "{}: the consumer did not close cleanly; the group removes the member after its "
+                            + "session timeout",
+                    this,
+                    e);
+        } finally {
+            late.cancel(false);
+            Thread.interrupted();
+        }
+    }
+
+    /** {@return the nearest timeout that the clients accept} */
+    private static Duration closeTimeout(Duration duration) {
+        return Duration.ofMillis(Math.max(1, Math.min(Integer.MAX_VALUE, duration.toMillis())));
+    }
+
+    /** After an unexpected exception, the lane commits nothing more. */
+    private void stop(StopReason reason) {
+        core.advanceTo(reason.kind() == Kind.UNEXPECTED ? Phase.NO_COMMITS : Phase.STOPPING);
+        common.onStop().accept(reason);
+    }
+
+    public void setPaused(boolean paused) {
+        core.tell(state -> state.setPaused(paused, context.now()));
+    }
+
+    public boolean isPaused() {
+        return core.ask(LaneCore::isPaused);
+    }
+
+    public Map<TopicPartition, Long> positions() {
+        return core.ask(LaneCore::positions);
+    }
+
+    public void notifyListeners(Consumer<ProcessorListener> event) {
+        context.notifyListeners(event);
+    }
+
+    /** The lane could not be started. */
+    public void neverStarted() {
+        for (long i = running.getCount(); i > 0; i--) {
+            running.countDown();
+        }
+        common.onClosed().run();
+    }
+
+    /** {@return whether the calling thread works for this lane} */
+    public boolean isCurrentThread() {
+        return CURRENT.get() == this;
+    }
+
+    /** {@return whether all threads of the lane have ended within this time} */
+    public boolean awaitEnd(Duration timeout) throws InterruptedException {
+        return running.await(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
+    }
+
+    public boolean hasEnded() {
+        return running.getCount() == 0;
+    }
+
+    /** Lets no further transform start, and wakes the thread of the lane, which may need time to begin the stop. */
+    public void beginStop() {
+        core.advanceTo(Phase.STOPPING);
+        Input current = input;
+        if (current != null) {
+            current.wakeup();
+        }
+    }
+
+    /**
+     * {@return the task of a thread. If it throws, the processor stops and its {@link StopReason} names the exception}
+     */
+    private Runnable task(String what, ThreadBody task) {
+        return () -> {
+            CURRENT.set(this);
+            try {
+                task.run();
+            } catch (Throwable e) {
+                stopAfter(what, e);
+            } finally {
+                running.countDown();
+            }
+        };
+    }
+
+    private void stopAfter(String what, Throwable thrown) {
+        while (true) {
+            try {
+                stop(
+                        thrown instanceof InterruptedException || thrown instanceof InterruptException
+                                ? StopReasons.of(Kind.REQUESTED, "The thread of " + what + " was interrupted.")
+                                : StopReasons.unexpected(what, thrown));
+                return;
+            } catch (OutOfMemoryError e) {
+                // Try again. Otherwise the processor would run without this thread, and report no problem.
+            }
+        }
+    }
+
+    @Override
+    public String toString() {
+        return settings.laneName(context.number);
+    }
+}

@@ -1,0 +1,272 @@
+package io.github.kafkatxn.processor.internal.cluster;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.kafkatxn.internal.client.Causes;
+import io.github.kafkatxn.processor.OutageException;
+import io.github.kafkatxn.processor.StopReason.Kind;
+import io.github.kafkatxn.processor.internal.core.MissingTopicException;
+import io.github.kafkatxn.processor.internal.core.NoAnswerException;
+import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.settings.Checks;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnException;
+import io.github.kafkatxn.result.TxnResult;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import org.apache.kafka.clients.producer.Partitioner;
+import org.apache.kafka.common.Cluster;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.PartitionInfo;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InvalidTopicException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks outputs before they are sent, while the transform can still see the exception. Also applies the application's
+ * partitioner, which needs the key and value before they are serialized. Thread-safe.
+ */
+public final class OutputTopics implements AutoCloseable {
+
+    /** Set before the lane starts its other threads. */
+    private @Nullable Partitioner partitioner;
+
+    /** The topics that exist, with the numbers of their partitions. */
+    private final Map<String, Integer> existing = new ConcurrentHashMap<>();
+
+    private final Set<String> missing = ConcurrentHashMap.newKeySet();
+    /** The number of partitions of each topic, as known to the producer that has last sent to it. */
+    private final Map<String, Integer> lastPartitionCounts = new ConcurrentHashMap<>();
+
+    private final AtomicInteger partitionChanges = new AtomicInteger();
+    /** The metadata for the partitioner. It has each topic as it was at its last output. */
+    @GuardedBy("this")
+    private final Map<String, List<PartitionInfo>> usedTopics = new HashMap<>();
+
+    @GuardedBy("this")
+    private Cluster usedCluster = Cluster.empty();
+
+    private final Lock partitionerLock = new ReentrantLock();
+
+    private final LaneContext lane;
+    private final AdminQueries cluster;
+    private final FailureBackoff backoff;
+    private final Function<String, TxnResult<List<PartitionInfo>>> producerMetadata;
+
+    public OutputTopics(
+            LaneContext lane,
+            AdminQueries cluster,
+            FailureBackoff backoff,
+            Function<String, TxnResult<List<PartitionInfo>>> producerMetadata) {
+        this.lane = lane;
+        this.cluster = cluster;
+        this.backoff = backoff;
+        this.producerMetadata = producerMetadata;
+    }
+
+    /** {@return a view of the topics that existed at their last check} */
+    public Set<String> existing() {
+        return Collections.unmodifiableSet(existing.keySet());
+    }
+
+    /** Creates the partitioner. A processor that is never started thus has nothing to close. */
+    public void open() {
+        try {
+            partitioner = lane.settings.producerSetup.newPartitioner(lane.number, lane.toString());
+        } catch (Exception e) {
+            String problem =
+                    Causes.withAll("The partitioner (partitioner.class) cannot be created or configured: " + e, e);
+            lane.stop(StopReasons.of(Kind.CONFIGURATION, problem, e));
+        }
+    }
+
+    /** {@return the number of partitions of all topics to which the transforms have sent outputs} */
+    public int partitionCount() {
+        return existing.values().stream().mapToInt(Integer::intValue).sum();
+    }
+
+    /** Stores how many partitions a producer saw when it sent to the topic, and counts each change. */
+    public void updatePartitionCount(String topic, TxnResult<List<PartitionInfo>> partitions) {
+        Integer before = partitions.isSuccess()
+                ? lastPartitionCounts.put(topic, partitions.orElseThrow().size())
+                : null;
+        if (before != null && before != partitions.orElseThrow().size()) {
+            partitionChanges.incrementAndGet();
+        }
+    }
+
+    /** {@return how often the producers have seen the partition count of a topic change} */
+    public int partitionChanges() {
+        return partitionChanges.get();
+    }
+
+    /** {@return whether the topic exists and the producer chooses its partitions} */
+    public boolean producerPartitions(String topic) {
+        return partitioner == null && exists(topic);
+    }
+
+    /** {@return whether the topic existed at the last check} */
+    private boolean exists(String topic) {
+        return existing.containsKey(topic);
+    }
+
+    /**
+     * Checks that the topic and partition of an output exist.
+     *
+     * @param worker the caller; its time in the partitioner counts for {@code transformTimeout}
+     * @param given the partition that the transform has chosen, or null
+     * @return the partition, or null if the producer chooses it
+     * @throws MissingTopicException if the topic does not exist
+     * @throws NoAnswerException if no broker answers
+     * @throws TxnException if the name of the topic is not valid. A repeated call can throw an
+     *     {@link InvalidTopicException} instead
+     * @throws IllegalArgumentException if the topic does not have the partition
+     */
+    public @Nullable Integer partition(
+            BrokerWait worker,
+            String topic,
+            @Nullable Integer given,
+            @Nullable Object key,
+            byte @Nullable [] keyBytes,
+            @Nullable Object value,
+            byte @Nullable [] valueBytes) {
+        // A library may have left the interrupt flag set, which would end the wait for an answer.
+        boolean interrupted = Thread.interrupted();
+        try {
+            List<PartitionInfo> partitions = worker.awaitBroker(() -> partitions(topic));
+            Integer chosen = given;
+            Cluster metadata = partitioner == null ? Cluster.empty() : clusterWith(topic, partitions);
+            if (chosen == null && partitioner != null) {
+                worker.lock(partitionerLock);
+                try {
+                    chosen = partitioner.partition(topic, key, keyBytes, value, valueBytes, metadata);
+                } catch (RuntimeException e) {
+                    // Many partitioners divide by the number of available partitions.
+                    throw metadata.availablePartitionsForTopic(topic).isEmpty()
+                            ? new OutageException("No partition of the output topic " + topic + " has a leader", e)
+                            : e;
+                } finally {
+                    partitionerLock.unlock();
+                }
+            }
+            if (chosen != null) {
+                requirePartition(worker, topic, chosen, partitions.size());
+            }
+            return chosen;
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /**
+     * Checks a topic again, because a record could not be sent to it. Waits at most one second.
+     *
+     * @return an exception if the topic was deleted; null if it exists or no broker answers
+     */
+    public @Nullable MissingTopicException deleted(String topic) {
+        Optional<Uuid> id =
+                cluster.topicIds(Set.of(topic), Duration.ofSeconds(1)).get(topic);
+        if (id == null || id.isPresent()) {
+            return null;
+        }
+        existing.remove(topic);
+        return new MissingTopicException(topic, null);
+    }
+
+    private List<PartitionInfo> partitions(String topic) {
+        // The first call of partitionsFor waits for max.block.ms, because the brokers may create the topic. Later calls
+        // first ask the admin client, which answers immediately.
+        if (!exists(topic) && !missing.add(topic)) {
+            requireExists(topic, null);
+        }
+        TxnResult<List<PartitionInfo>> partitions = producerMetadata.apply(topic);
+        TxnError error = partitions.error().orElse(null);
+        if (error != null && (error.recordLevel() || error.cause() instanceof InvalidTopicException)) {
+            throw new TxnException(error);
+        } else if (error != null) {
+            // Most other errors are temporary: the lane may be replacing the producer right now.
+            if (backoff.isMisconfigured(error)) {
+                lane.stop(StopReasons.of(error));
+            }
+            requireExists(topic, error.cause());
+            throw new NoAnswerException(topic, error.cause());
+        }
+        existing.put(topic, partitions.orElseThrow().size());
+        return partitions.orElseThrow();
+    }
+
+    /** The metadata of the producer can be old, so this asks a broker before it rejects a partition. */
+    private void requirePartition(BrokerWait worker, String topic, int partition, int known) {
+        if (partition < known) {
+            return;
+        }
+        int count;
+        try {
+            count = worker.awaitBroker(() -> cluster.partitionCount(topic));
+        } catch (KafkaException e) {
+            throw new NoAnswerException(topic, e);
+        }
+        Checks.require(
+                partition < count,
+                "partition " + partition + " of an output does not exist: the topic " + topic + " has " + count
+                        + " partitions");
+    }
+
+    private void requireExists(String topic, @Nullable Throwable cause) {
+        boolean exists;
+        try {
+            exists = cluster.missingTopic(Set.of(topic)) == null;
+        } catch (TopicAuthorizationException e) {
+            // partitionsFor will fail with the same error, and its caller decides whether to stop.
+            exists = true;
+        } catch (InvalidTopicException e) {
+            throw e;
+        } catch (KafkaException e) {
+            throw new NoAnswerException(topic, e);
+        }
+        if (!exists) {
+            throw new MissingTopicException(topic, cause);
+        }
+    }
+
+    private synchronized Cluster clusterWith(String topic, List<PartitionInfo> partitions) {
+        if (!partitions.equals(usedTopics.put(topic, partitions))) {
+            usedCluster =
+                    cluster(usedTopics.values().stream().flatMap(List::stream).toList());
+        }
+        return usedCluster;
+    }
+
+    private static Cluster cluster(List<PartitionInfo> partitions) {
+        Set<Node> nodes = new HashSet<>();
+        for (PartitionInfo partition : partitions) {
+            nodes.addAll(List.of(partition.replicas()));
+            // While a partition moves to another broker, the leader can be missing in the replicas.
+            if (partition.leader() != null) {
+                nodes.add(partition.leader());
+            }
+        }
+        return new Cluster(null, nodes, partitions, Set.of(), Set.of());
+    }
+
+    @Override
+    public void close() {
+        Utils.closeQuietly(partitioner, "partitioner");
+    }
+}

@@ -1,0 +1,169 @@
+package io.github.kafkatxn.processor.internal.cluster;
+
+import io.github.kafkatxn.internal.client.RecordSize;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.NoAnswerException;
+import io.github.kafkatxn.processor.internal.shell.Clock;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.InvalidTimestampException;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Finds outputs that the configuration of their topic forbids, before they are sent. It checks all outputs of a
+ * database transform, because a broker would reject them only after the database has committed. For other transforms,
+ * it checks a topic after a broker has rejected an output for it. This avoids further aborts. Thread-safe.
+ */
+public final class TopicLimits {
+    private static final Logger LOG = ProcessorLog.LOGGER;
+    private static final long RECENT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /**
+     * The rules of one topic.
+     *
+     * @param maxAge how many milliseconds a timestamp may be in the past
+     * @param maxAhead how many milliseconds a timestamp may be in the future
+     * @param readAt when a broker returned these limits, on the clock of the lane
+     */
+    private record Limits(int maxBytes, boolean needsKey, long maxAge, long maxAhead, long readAt) {
+        static final Limits UNKNOWN = new Limits(Integer.MAX_VALUE, false, Long.MAX_VALUE, Long.MAX_VALUE, 0);
+
+        @Nullable
+        KafkaException violation(ProducerRecord<byte[], byte[]> output, Clock clock) {
+            if (needsKey && output.key() == null) {
+                return new InvalidRecordException(
+                        "an output for the compacted topic " + output.topic() + " has no key");
+            }
+            long ahead = output.timestamp() == null ? 0 : output.timestamp() - clock.epochMillis();
+            if (ahead > maxAhead || -ahead > maxAge) {
+                return new InvalidTimestampException("an output has the timestamp "
+                        + Instant.ofEpochMilli(output.timestamp()) + ", but the topic " + output.topic() + " has "
+                        + (ahead > 0
+                                ? TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG + "=" + maxAhead
+                                : TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG + "=" + maxAge));
+            }
+            int size = RecordSize.onBroker(output);
+            return size <= maxBytes
+                    ? null
+                    : new RecordTooLargeException("an output has " + size + " bytes, but the topic " + output.topic()
+                            + " has max.message.bytes=" + maxBytes);
+        }
+    }
+
+    private final Map<String, Limits> topics = new ConcurrentHashMap<>();
+    private final Set<String> topicsWithRejections = ConcurrentHashMap.newKeySet();
+
+    private final LaneContext lane;
+    private final AdminQueries cluster;
+
+    public TopicLimits(LaneContext lane, AdminQueries cluster) {
+        this.lane = lane;
+        this.cluster = cluster;
+    }
+
+    /** A broker has rejected an output for this topic. The configuration of the topic may have changed. */
+    public void rejectedByBroker(String topic) {
+        // An interceptor could make an invalid output valid, for example by adding a key.
+        if (!lane.settings.producer.properties().containsKey(ProducerConfig.INTERCEPTOR_CLASSES_CONFIG)) {
+            topics.computeIfPresent(topic, (name, limits) -> limits.equals(Limits.UNKNOWN) ? limits : null);
+            topicsWithRejections.add(topic);
+        }
+    }
+
+    /** {@return whether the outputs of this record need a check} */
+    public boolean needsCheck(BufferedRecord input) {
+        return !topicsWithRejections.isEmpty() || lane.settings.route(input).usesDatabase();
+    }
+
+    /**
+     * Checks the outputs of a record. May wait for a broker.
+     *
+     * @return the exception that a broker would return, or null. With a database, a {@link NoAnswerException} if no
+     *     broker has described a topic
+     */
+    public @Nullable RuntimeException violation(BufferedRecord input, List<ProducerRecord<byte[], byte[]>> outputs) {
+        boolean database = lane.settings.route(input).usesDatabase();
+        for (ProducerRecord<byte[], byte[]> output : outputs) {
+            try {
+                KafkaException violation =
+                        database || topicsWithRejections.contains(output.topic()) ? violation(output) : null;
+                if (violation != null) {
+                    return violation;
+                }
+            } catch (NoAnswerException e) {
+                if (database) {
+                    return e;
+                }
+                topicsWithRejections.remove(output.topic());
+            }
+        }
+        return null;
+    }
+
+    /** An operator may have changed the configuration, so only recent limits can reject an output. */
+    private @Nullable KafkaException violation(ProducerRecord<byte[], byte[]> output) {
+        Limits limits = topics.get(output.topic());
+        if (limits == null
+                || (limits.violation(output, lane.clock) != null && lane.now() - limits.readAt > RECENT_NANOS)) {
+            limits = describe(output.topic());
+            topics.put(output.topic(), limits);
+        }
+        return limits.violation(output, lane.clock);
+    }
+
+    private Limits describe(String topic) {
+        ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+        Config config;
+        try {
+            var answer = cluster.client().describeConfigs(Set.of(resource));
+            config = Objects.requireNonNull(cluster.get(answer.all()).get(resource));
+        } catch (TopicAuthorizationException e) {
+            LOG.warn(
+                    "{}: cannot check outputs before they are sent. Each output that a broker rejects aborts a"
+                            + " transaction, or stops a processor with a database. Allow DescribeConfigs for the topic {}, then restart the processor",
+                    lane,
+                    topic);
+            return Limits.UNKNOWN;
+        } catch (KafkaException e) {
+            throw new NoAnswerException(topic, e);
+        }
+        ConfigEntry size = config.get(TopicConfig.MAX_MESSAGE_BYTES_CONFIG);
+        ConfigEntry policy = config.get(TopicConfig.CLEANUP_POLICY_CONFIG);
+        // The limit applies to the compressed size, which is not known yet.
+        return new Limits(
+                size != null && !RecordSize.compresses(lane.settings.producer.properties())
+                        ? Integer.parseInt(size.value())
+                        : Integer.MAX_VALUE,
+                policy != null && policy.value().contains(TopicConfig.CLEANUP_POLICY_COMPACT),
+                timestampLimit(config, TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG),
+                timestampLimit(config, TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG),
+                lane.now());
+    }
+
+    /** With LogAppendTime, the broker ignores the timestamp of a record. */
+    private static long timestampLimit(Config config, String name) {
+        ConfigEntry type = config.get(TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG);
+        ConfigEntry limit = config.get(name);
+        return limit == null || (type != null && type.value().equals("LogAppendTime"))
+                ? Long.MAX_VALUE
+                : Long.parseLong(limit.value());
+    }
+}

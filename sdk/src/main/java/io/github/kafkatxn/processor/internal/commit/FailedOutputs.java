@@ -1,0 +1,196 @@
+package io.github.kafkatxn.processor.internal.commit;
+
+import io.github.kafkatxn.processor.StopReason.Kind;
+import io.github.kafkatxn.processor.internal.cluster.OutputTopics;
+import io.github.kafkatxn.processor.internal.cluster.TopicLimits;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.LaneCore;
+import io.github.kafkatxn.processor.internal.core.MissingTopicException;
+import io.github.kafkatxn.processor.internal.core.Pace;
+import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.core.TransactionContents;
+import io.github.kafkatxn.processor.internal.settings.Settings;
+import io.github.kafkatxn.processor.internal.shell.BatchLog;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/** Finds the input records whose outputs have made a transaction fail. */
+public final class FailedOutputs {
+    private static final Logger LOG = ProcessorLog.LOGGER;
+
+    enum Finding {
+        NOTHING,
+        /** A broker has rejected an output, or its topic was deleted. The cluster itself works. */
+        REJECTED,
+        /** The outputs of one {@code onBatch} call need too much time, so the lane has discarded them. */
+        SLOW_BATCH
+    }
+
+    private final LaneContext lane;
+    private final SharedCore core;
+    private final OutputTopics outputTopics;
+    private final TopicLimits topicLimits;
+    private final BatchLog batchLog;
+
+    public FailedOutputs(
+            LaneContext lane, SharedCore core, OutputTopics outputTopics, TopicLimits topicLimits, BatchLog batchLog) {
+        this.lane = lane;
+        this.core = core;
+        this.outputTopics = outputTopics;
+        this.topicLimits = topicLimits;
+        this.batchLog = batchLog;
+    }
+
+    /**
+     * Returns the records with rejected outputs to the workers. If it is not certain which record is the cause, lowers
+     * the pace instead.
+     *
+     * @param slow null unless the transaction was too slow
+     */
+    Finding examine(OutputSender sender, Pace.@Nullable Symptom slow, TxnError reason) {
+        Map<BufferedRecord, Throwable> refused = refused(sender);
+        Map<BufferedRecord, Throwable> culprits = ofDeletedTopics(sender);
+        if (culprits.isEmpty() && !refused.isEmpty()) {
+            culprits = forbidden(sender.contents);
+        }
+        // A broker rejects a whole record batch. A slow transaction must not hide a record that was sent alone.
+        if (culprits.isEmpty() && refused.size() == 1 && (slow == null || refused.containsKey(sender.failedRecord))) {
+            culprits = refused;
+        }
+        if (!culprits.isEmpty()) {
+            culprits.forEach((record, refusal) -> reject(sender.contents, record, refusal));
+            return Finding.REJECTED;
+        }
+        if (slow == null && refused.isEmpty()) {
+            return Finding.NOTHING;
+        }
+        Pace.Symptom symptom = slow == null ? Pace.Symptom.UNCLEAR : slow;
+        boolean hasMoreTime = core.decide(state -> state.slowDown(sender.contents, symptom, lane.now()));
+        return !refused.isEmpty() ? Finding.REJECTED : hasMoreTime ? Finding.NOTHING : handleSlow(sender, reason);
+    }
+
+    private Map<BufferedRecord, Throwable> refused(OutputSender sender) {
+        Map<BufferedRecord, Throwable> refused = new HashMap<>();
+        for (OutputSender.FailedOutput output : sender.failedOutputs) {
+            if (isBecauseOfContent(output.cause())) {
+                refused.put(output.input(), output.cause());
+                topicLimits.rejectedByBroker(output.topic());
+            }
+        }
+        return refused;
+    }
+
+    private Map<BufferedRecord, Throwable> ofDeletedTopics(OutputSender sender) {
+        Map<BufferedRecord, Throwable> culprits = new HashMap<>();
+        Set<String> checked = new HashSet<>();
+        for (OutputSender.FailedOutput output : sender.failedOutputs) {
+            if (output.cause() instanceof TimeoutException && checked.add(output.topic())) {
+                MissingTopicException missing = outputTopics.deleted(output.topic());
+                if (missing != null) {
+                    culprits.put(output.input(), missing);
+                }
+            }
+        }
+        return culprits;
+    }
+
+    /** Finds all records with an output that its topic forbids. Otherwise each would abort another transaction. */
+    private Map<BufferedRecord, Throwable> forbidden(TransactionContents batch) {
+        List<BufferedRecord> records = new ArrayList<>(batch.records());
+        records.addAll(core.ask(LaneCore::readyToSend));
+        // The rejection of a dead letter or a stored output stops the processor, so the broker must decide.
+        records.removeIf(record -> record.result().deadLetter() != null
+                || lane.settings.route(record).usesDatabase());
+        Map<BufferedRecord, Throwable> culprits = new LinkedHashMap<>();
+        for (BufferedRecord record : records) {
+            RuntimeException violation =
+                    topicLimits.violation(record, record.result().outputs());
+            if (violation != null) {
+                culprits.put(record, violation);
+            }
+        }
+        return culprits;
+    }
+
+    /**
+     * Handles a record whose own outputs arrive only in part, so that no smaller transaction can help. If they are the
+     * outputs of a batch, the transform is called again for each of its records.
+     */
+    private Finding handleSlow(OutputSender sender, TxnError reason) {
+        BufferedRecord record = sender.failedRecord;
+        if (record == null || !sender.hasDeliveredOutput) {
+            return Finding.NOTHING;
+        }
+        if (record.batch().size() > 1) {
+            reject(sender.contents, record, reason.cause());
+            return Finding.SLOW_BATCH;
+        }
+        LOG.warn(
+                "{}: the brokers have not accepted all outputs of {} in time (number of outputs: {}). This can block the other records"
+                        + " of this lane. Check that all output partitions are available. If the partitions are available, increase"
+                        + " the timeouts of the producers (see \"Slow brokers\" in the guide settings.md)",
+                lane,
+                record,
+                record.result().outputs().size());
+        return Finding.NOTHING;
+    }
+
+    /** Discards the outputs of a record. Stops the processor if they cannot be replaced by others. */
+    private void reject(TransactionContents batch, BufferedRecord record, Throwable refusal) {
+        Settings settings = lane.settings;
+        Throwable deadLetter = record.result().deadLetter();
+        if (deadLetter != null) {
+            boolean deleted = refusal instanceof MissingTopicException;
+            String advice = refusal instanceof RecordTooLargeException
+                    ? ". Increase " + settings.sizeLimit.property()
+                            + " of the producers and max.message.bytes of the topic"
+                    : ". Change the configuration of the topic, or use another one";
+            lane.stop(StopReasons.of(
+                    deleted ? Kind.CONFIGURATION : Kind.POISON_RECORD,
+                    "The dead letter of " + record + " cannot be written to " + settings.deadLetterTopic + ": "
+                            + (deleted
+                                    ? "the topic does not exist. Create it again"
+                                    : StopReasons.withoutPeriod(refusal) + advice),
+                    deadLetter));
+        } else if (lane.settings.route(record).usesDatabase()) {
+
+            lane.stop(StopReasons.of(
+                    Kind.CONFIGURATION,
+                    "A broker has rejected an output of " + record + ": " + StopReasons.withoutPeriod(refusal)
+                            + ". The database has committed the changes of this record, so it cannot become a dead letter."
+                            + " Make the topics "
+                            + record.result().outputs().stream()
+                                    .map(ProducerRecord::topic)
+                                    .distinct()
+                                    .toList() + " accept the outputs. The next start sends them from the database"));
+        } else if (record.batch().size() > 1) {
+            batchLog.failed(record.batch(), refusal);
+        }
+        core.tell(state -> state.rejected(batch, record, refusal));
+    }
+
+    /** A TxnException means that this record was not sent, because an earlier record of the transaction had failed. */
+    private static boolean isBecauseOfContent(Throwable refusal) {
+        return !(refusal instanceof TxnException)
+                && ErrorClassifier.classify(Operation.SEND, refusal, Condition.USABLE)
+                        .recordLevel();
+    }
+}

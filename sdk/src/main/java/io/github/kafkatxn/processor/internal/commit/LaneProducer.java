@@ -1,0 +1,283 @@
+package io.github.kafkatxn.processor.internal.commit;
+
+import io.github.kafkatxn.internal.error.ErrorBuilder;
+import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
+import io.github.kafkatxn.processor.internal.cluster.OutputTopics;
+import io.github.kafkatxn.processor.internal.core.LaneCore;
+import io.github.kafkatxn.processor.internal.core.Phase;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnResult;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.PartitionInfo;
+import org.apache.kafka.common.errors.InvalidTxnTimeoutException;
+import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * One of the two transactional ids of a lane, with its current producer. Only its commit thread uses it, except for the
+ * public methods.
+ */
+public final class LaneProducer {
+
+    private static final Logger LOG = ProcessorLog.LOGGER;
+
+    /** For closing a producer that has nothing to finish. */
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
+
+    private static final String CANNOT_BEGIN =
+            "The producer cannot begin another transaction. With transaction version 1, this happens after a lost connection.";
+
+    /**
+     * The values for which a producer was created. If one of them changes, the lane needs a new producer.
+     *
+     * @param batchSize leaves room in the buffer for a record batch of each output partition
+     * @param partitionChanges with old metadata, the two producers would send a key to different partitions
+     * @param timeFactor multiplies the timeouts while the brokers are slow
+     */
+    private record Tuning(int batchSize, int partitionChanges, int timeFactor) {}
+
+    final int number;
+    private final ProducerSettings configured;
+    private Tuning tuning;
+
+    private volatile TransactionalProducer<byte[], byte[]> producer;
+    private final AtomicReference<@Nullable TransactionalProducer<?, ?>> lastClosed = new AtomicReference<>();
+    private volatile boolean connecting;
+
+    /** Above zero while the producer is replaced between two transactions, until its first init has returned. */
+    private volatile CountDownLatch replacement = new CountDownLatch(0);
+
+    /** Why the last init has failed; null if it has succeeded. */
+    private @Nullable TxnError initFailure;
+
+    private final LaneContext lane;
+    private final SharedCore core;
+    private final FailureBackoff backoff;
+    private final OutputTopics outputTopics;
+
+    public LaneProducer(
+            LaneContext lane, int number, SharedCore core, FailureBackoff backoff, OutputTopics outputTopics) {
+        this.lane = lane;
+        this.core = core;
+        this.backoff = backoff;
+        this.outputTopics = outputTopics;
+        this.number = number;
+        this.configured = lane.settings.producer(lane.number, number);
+        this.tuning = neededTuning();
+        this.producer = create();
+    }
+
+    TransactionalProducer<byte[], byte[]> current() {
+        return producer;
+    }
+
+    int timeFactor() {
+        return tuning.timeFactor();
+    }
+
+    /** Notes how many partitions the producer has seen in the topics to which it has sent. */
+    void sentTo(Set<String> topics) {
+        topics.forEach(topic -> outputTopics.updatePartitionCount(topic, producer.partitionsFor(topic)));
+    }
+
+    /**
+     * Replaces a producer that cannot begin a transaction. With transaction version 1, this happens after a lost
+     * connection, possibly long ago. The brokers may be available again, so the lane tries once to connect even during
+     * a stop.
+     *
+     * @return false if the lane stops, and the new producer could not connect
+     */
+    boolean replaceIfUnusable() throws InterruptedException {
+        TxnError refusal = producer.init().error().orElse(null);
+        if (refusal == null) {
+            return true;
+        }
+        TxnError reason = new TxnError(
+                Operation.BEGIN,
+                refusal.category(),
+                refusal.action(),
+                new IllegalStateException(CANNOT_BEGIN),
+                Map.of(),
+                false,
+                false,
+                CANNOT_BEGIN,
+                "nothing; the lane has replaced the producer.");
+        replacement = new CountDownLatch(1);
+        if (replace(reason, () -> !core.ask(LaneCore::commits))) {
+            return true;
+        }
+        if (endCommits() && initFailure != null) {
+            LOG.warn(
+                    "{}: could not replace a producer. The processor stops, and another instance or the next start"
+                            + " processes the records that are not committed. Reason: {}",
+                    lane,
+                    initFailure.description());
+        }
+        return false;
+    }
+
+    /** {@return false if the lane stops, and the new producer could not connect} */
+    boolean replaceIfOutdated() throws InterruptedException {
+        if (tuning.equals(neededTuning()) || lane.isStopping()) {
+            return true;
+        }
+        replacement = new CountDownLatch(1);
+        recreate();
+        if (connect()) {
+            return true;
+        }
+        endCommits();
+        return false;
+    }
+
+    /** Ends the commits of the lane after the previous transaction. Returns false if they had already ended. */
+    boolean endCommits() throws InterruptedException {
+        boolean wasOpen = core.ask(LaneCore::commits);
+        core.awaitPrevious(number);
+        core.advanceTo(Phase.NO_COMMITS);
+        return wasOpen;
+    }
+
+    /**
+     * Replaces the producer by a new one with the same transactional id.
+     *
+     * @param skipConnect whether the new producer must not connect any more
+     * @return whether it has connected; false only if the lane stops
+     */
+    boolean replace(TxnError reason, BooleanSupplier skipConnect) throws InterruptedException {
+        recreate();
+        boolean connected = !skipConnect.getAsBoolean() && connect();
+        if (connected) {
+            lane.notifyListeners(
+                    listener -> listener.onProducerRecreated(lane.number, configured.transactionalId(), reason));
+        }
+        return connected;
+    }
+
+    /**
+     * Initialises the transactional id, and tries again until that succeeds. This also ends an open transaction of an
+     * earlier producer with the same id. While the lane stops, this method makes only one attempt.
+     */
+    boolean connect() throws InterruptedException {
+        connecting = true;
+        do {
+            TxnError error = producer.init().error().map(this::withAdvice).orElse(null);
+            initFailure = error;
+            replacement.countDown();
+            if (error == null) {
+                connecting = false;
+                lane.clientCreated(
+                        String.valueOf(configured.properties().get(ProducerConfig.CLIENT_ID_CONFIG)),
+                        producer::metrics);
+                return true;
+            }
+            if (timeFactor() > 1 && error.cause() instanceof InvalidTxnTimeoutException) {
+                core.tell(state -> state.timeRejected(timeFactor()));
+            } else if (!backoff.waitBeforeRetry(error)) {
+                return false;
+            }
+            if (error.action() != Action.RETRY_CALL) {
+                recreate();
+            }
+        } while (!lane.isStopping());
+        return false;
+    }
+
+    /** {@return whether the producer is not initialised yet} Any thread may call this. */
+    public boolean isConnecting() {
+        return connecting;
+    }
+
+    private TxnError withAdvice(TxnError initFailure) {
+        String advice = "";
+        if (initFailure.cause() instanceof InvalidTxnTimeoutException) {
+            advice =
+                    " If you have not set transaction.timeout.ms, decrease delivery.timeout.ms, request.timeout.ms or linger.ms,"
+                            + " from which the processor derives it.";
+        } else if (initFailure.cause() instanceof TransactionalIdAuthorizationException) {
+            advice = " A processor uses many ids, so allow Write on the transactional id " + lane.settings.groupId
+                    + " with the pattern type PREFIXED.";
+        }
+        return ErrorBuilder.withDetail(
+                initFailure, "The transactional id is " + configured.transactionalId() + "." + advice);
+    }
+
+    private Tuning neededTuning() {
+        return new Tuning(
+                lane.settings.producerSetup.batchSize(outputTopics.partitionCount()),
+                outputTopics.partitionChanges(),
+                core.ask(LaneCore::timeFactor));
+    }
+
+    private void recreate() {
+        close(CLOSE_TIMEOUT);
+        tuning = neededTuning();
+        producer = create();
+    }
+
+    private TransactionalProducer<byte[], byte[]> create() {
+        ProducerSettings.Builder settings =
+                configured.toBuilder().property(ProducerConfig.BATCH_SIZE_CONFIG, tuning.batchSize());
+        if (timeFactor() > 1) {
+            long callMillis = Math.min(
+                    Integer.MAX_VALUE, timeFactor() * configured.callTimeout().toMillis());
+            settings.transactionTimeout(configured.transactionTimeout().multipliedBy(timeFactor()))
+                    .callTimeout(Duration.ofMillis(callMillis));
+        }
+        return TransactionalProducer.create(settings.build(), ByteArraySerializer::new, ByteArraySerializer::new);
+    }
+
+    /** Asks the producer, and its successor if the producer was replaced meanwhile. Any thread may call this. */
+    public TxnResult<List<PartitionInfo>> partitionsFor(String topic) {
+        CountDownLatch lastReplacement = replacement;
+        TransactionalProducer<byte[], byte[]> asked = producer();
+        TxnResult<List<PartitionInfo>> partitions = asked.partitionsFor(topic);
+        return partitions.isSuccess() || (asked == producer && lastReplacement == replacement)
+                ? partitions
+                : producer().partitionsFor(topic);
+    }
+
+    /**
+     * Waits for the {@link #replacement}, because that must not look like an outage. The wait is limited, because the
+     * transform may hold locks.
+     */
+    private TransactionalProducer<byte[], byte[]> producer() {
+        try {
+            replacement.await(producer.settings().callTimeout().toNanos(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return producer;
+    }
+
+    /** Closes the producer, which ends a call that still waits. Only the first call for a producer has an effect. */
+    public void close(Duration timeout) {
+        TransactionalProducer<byte[], byte[]> current = producer;
+        if (lastClosed.getAndSet(current) != current) {
+            current.close(timeout).error().ifPresent(error -> LOG.warn("{}: {}", lane, error.description()));
+        }
+    }
+
+    /** The commit thread ends. The lane may have closed the previous producer while that thread created a new one. */
+    void retire() {
+        replacement.countDown();
+        close(CLOSE_TIMEOUT);
+    }
+}

@@ -1,0 +1,135 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import io.github.kafkatxn.processor.TransformOrder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Decides which records of one partition a worker may transform next. */
+final class Backlog {
+    private final PartitionRules rules;
+    private final KeyLines keys;
+
+    /** Waiting records that have been at the front before. They are older than {@link #fresh}. */
+    private final PriorityQueue<BufferedRecord> returned = new PriorityQueue<>(1, BufferedRecord.IN_ORDER);
+
+    /** Failed records for which all later ones wait: because of an outage, or to keep the order of the partition. */
+    private final TreeSet<BufferedRecord> barriers = new TreeSet<>(BufferedRecord.IN_ORDER);
+
+    /** The oldest record that has never been at the front. The others follow it in their {@link PartitionQueue}. */
+    private @Nullable BufferedRecord fresh;
+
+    private int runningTasks;
+
+    /** Whether the {@link Scheduler} has this partition in its round. */
+    boolean scheduled;
+
+    Backlog(PartitionRules rules) {
+        this.rules = rules;
+        this.keys = new KeyLines(rules.order());
+    }
+
+    void polled(BufferedRecord firstOfPoll) {
+        if (fresh == null) {
+            fresh = firstOfPoll;
+        }
+    }
+
+    /** {@return the records of the next task; none if all must wait} */
+    List<BufferedRecord> take(MemoryBudget memory, boolean parallel) {
+        if (rules.order() == TransformOrder.PARTITION && isRunning()) {
+            return List.of();
+        }
+        for (BufferedRecord next = front(); next != null && memory.hasRoomFor(next); next = front()) {
+            removeFront(next);
+            if (keys.acquire(next, parallel)) {
+                return run(next);
+            }
+        }
+        return List.of();
+    }
+
+    /** Like {@link #take}, when the delay of a record has ended. The record precedes others if the order allows it. */
+    List<BufferedRecord> takeDue(BufferedRecord record, MemoryBudget memory, boolean parallel) {
+        if (rules.order() == TransformOrder.PARTITION || !memory.hasRoomFor(record)) {
+            putBack(record);
+            return take(memory, parallel);
+        }
+        record.moveTo(RecordState.WAITING);
+        return keys.acquire(record, parallel) ? run(record) : List.of();
+    }
+
+    private List<BufferedRecord> run(BufferedRecord first) {
+        runningTasks++;
+        first.moveTo(RecordState.RUNNING);
+        if (rules.recordsAtOnce() == 1 || !first.joinsBatches()) {
+            return List.of(first);
+        }
+        List<BufferedRecord> batch = new ArrayList<>(List.of(first));
+        for (BufferedRecord next = front(); next != null && batch.size() < rules.recordsAtOnce(); next = front()) {
+            // A batch has no gaps, because it commits as a whole.
+            if (!next.joinsBatches() || next.number != first.number + batch.size()) {
+                break;
+            }
+            removeFront(next);
+            next.moveTo(RecordState.RUNNING);
+            batch.add(next);
+        }
+        return batch;
+    }
+
+    /** {@return the oldest waiting record; null if there is none before a barrier} */
+    @Nullable
+    BufferedRecord front() {
+        BufferedRecord oldest = returned.isEmpty() ? fresh : returned.peek();
+        return oldest == null || barriers.isEmpty() || oldest.number <= barriers.first().number ? oldest : null;
+    }
+
+    private void removeFront(BufferedRecord front) {
+        if (returned.poll() == null) {
+            fresh = front.next;
+        }
+    }
+
+    /** Ends a task. Its records that are neither transformed nor delayed wait for a worker again. */
+    void ended(Task task) {
+        runningTasks--;
+        for (int i = 0; i < task.records.size(); i++) {
+            if (task.records.get(i).is(RecordState.RUNNING)) {
+                putBack(task.records.get(i));
+            }
+        }
+        if (task.first.is(RecordState.TRANSFORMED)) {
+            barriers.remove(task.first);
+        }
+        BufferedRecord unblocked = keys.release(task.first);
+        if (unblocked != null) {
+            putBack(unblocked);
+        }
+    }
+
+    void putBack(BufferedRecord record) {
+        record.moveTo(RecordState.WAITING);
+        keys.hold(record);
+        returned.add(record);
+    }
+
+    void delay(BufferedRecord record, boolean outage) {
+        record.moveTo(RecordState.DELAYED);
+        keys.hold(record);
+        if (outage || rules.order() == TransformOrder.PARTITION) {
+            barriers.add(record);
+        }
+    }
+
+    /** The outage has probably caused the failure of a batch, so its records form batches again. */
+    void outageEnded() {
+        returned.forEach(BufferedRecord::rejoinBatches);
+    }
+
+    boolean isRunning() {
+        return runningTasks > 0;
+    }
+}

@@ -1,0 +1,112 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import io.github.kafkatxn.processor.internal.core.RetryData.Batching;
+import java.util.Comparator;
+import java.util.List;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
+import org.jspecify.annotations.Nullable;
+
+/** An input record in the memory of a lane, from its poll to its commit. Only the core changes it. */
+public final class BufferedRecord {
+    /** Offsets can decrease after a reset, so they do not give the order. */
+    static final Comparator<BufferedRecord> IN_ORDER = Comparator.comparingLong(record -> record.number);
+
+    public final PartitionQueue queue;
+
+    /** As it was read. The application only receives copies. */
+    public final ConsumerRecord<byte[], byte[]> input;
+
+    /** The approximate size of the input in memory, in bytes. */
+    final int size;
+
+    long number;
+
+    @Nullable
+    BufferedRecord next;
+
+    Result result = Result.NONE;
+
+    /**
+     * The records that must be in the same transaction as this one, if there are others. The last one has the outputs.
+     */
+    @Nullable
+    List<BufferedRecord> batch;
+
+    private RecordState state = RecordState.WAITING;
+    private @Nullable RetryData retry;
+
+    public BufferedRecord(PartitionQueue queue, ConsumerRecord<byte[], byte[]> input) {
+        this.queue = queue;
+        this.input = input;
+        // A record that an interceptor has created may have no serialized sizes.
+        int bytes = 200 + length(input.key()) + length(input.value());
+        for (Header header : input.headers().toArray()) {
+            bytes += 100 + header.key().length() + length(header.value());
+        }
+        this.size = bytes;
+    }
+
+    private static int length(byte @Nullable [] bytes) {
+        return bytes == null ? 0 : bytes.length;
+    }
+
+    /** {@return how many records its queue received before it} */
+    public long number() {
+        return number;
+    }
+
+    /** {@return its outputs} They do not change while a producer has the record. */
+    public Result result() {
+        return result;
+    }
+
+    /** {@return the records that share their outputs with this one, itself included} As stable as {@link #result}. */
+    public List<BufferedRecord> batch() {
+        return batch == null ? List.of(this) : batch;
+    }
+
+    boolean endsBatch() {
+        return batch == null || batch.get(batch.size() - 1) == this;
+    }
+
+    boolean is(RecordState expected) {
+        return state == expected;
+    }
+
+    void moveTo(RecordState target) {
+        state = state.moveTo(target, this);
+    }
+
+    boolean hasFailed() {
+        return retry != null;
+    }
+
+    History history() {
+        return retry == null ? History.NONE : retry.history();
+    }
+
+    void failed(History history) {
+        retry = new RetryData(history, Batching.ALONE);
+    }
+
+    void batchFailed() {
+        retry = new RetryData(history(), retry == null ? Batching.SUSPECT : Batching.ALONE);
+    }
+
+    void rejoinBatches() {
+        if (retry != null && retry.batching() == Batching.SUSPECT) {
+            retry = new RetryData(retry.history(), Batching.REJOINED);
+        }
+    }
+
+    boolean joinsBatches() {
+        return retry == null || retry.batching() == Batching.REJOINED;
+    }
+
+    /** {@return topic, partition and offset, for messages} */
+    @Override
+    public String toString() {
+        return queue.partition + " offset " + input.offset();
+    }
+}

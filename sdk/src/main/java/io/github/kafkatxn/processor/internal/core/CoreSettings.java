@@ -1,0 +1,17 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import java.time.Duration;
+
+/**
+ * The settings on which the decisions of a lane depend.
+ *
+ * @param workers how many transforms can run at once
+ * @param pausesTransforms whether a pause holds back the records in memory. Otherwise the lane finishes them
+ */
+public record CoreSettings(
+        int workers,
+        boolean pausesTransforms,
+        Duration commitInterval,
+        Duration transactionTimeout,
+        Duration callTimeout,
+        Duration giveUpAfter) {}

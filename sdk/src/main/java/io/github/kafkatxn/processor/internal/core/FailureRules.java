@@ -1,0 +1,129 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import io.github.kafkatxn.internal.client.Causes;
+import io.github.kafkatxn.internal.serde.TopicSerdes.SerdeException;
+import io.github.kafkatxn.processor.OutageException;
+import io.github.kafkatxn.processor.RejectedRecordException;
+import io.github.kafkatxn.processor.StopReason.Kind;
+import io.github.kafkatxn.processor.TransformTimeoutException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.function.Predicate;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.AuthorizationException;
+
+/**
+ * Decides what an exception of a transform means. It has no state, so a worker calls it without the lock of the core.
+ * That matters, because exceptions and predicates are code of the application.
+ *
+ * @param outages recognises the exceptions of unavailable systems
+ */
+public record FailureRules(int maxAttempts, boolean hasDeadLetterTopic, Predicate<Throwable> outages) {
+    private static final long FIRST_RETRY_MILLIS = 10;
+    private static final long LONGEST_RETRY_MILLIS = 1_000;
+
+    /**
+     * Judges a failed transform, or an output that a broker has rejected.
+     *
+     * @param input names the record in messages
+     * @param unreadable whether a deserializer has thrown the exception
+     */
+    public Verdict judge(Object input, History history, Throwable thrown, boolean unreadable) {
+        if (!history.wasInterrupted() && has(thrown, InterruptedException.class)) {
+            return new Verdict.Interrupted();
+        }
+        boolean rejected = !(thrown instanceof OutageException) && has(thrown, RejectedRecordException.class);
+        Throwable outage = rejected ? null : Causes.find(thrown, this::isOutage);
+        if (outage != null) {
+            return new Verdict.Outage(outage);
+        }
+        Throwable misconfigured =
+                Causes.find(thrown, cause -> cause instanceof SerdeException || (!rejected && isAccessDenied(cause)));
+        if (misconfigured != null) {
+            String advice = isAccessDenied(misconfigured)
+                    ? ". Correct the credentials or the permissions of the serde or the transform"
+                    : "";
+            return misconfigured(StopReasons.withoutPeriod(misconfigured.getMessage()) + advice, input, thrown);
+        }
+        int attempts = history.failedAttempts() + 1;
+        if (rejected) {
+            return giveUp(input, attempts, thrown);
+        }
+        // For example, Future.get() wraps the Error of a broken deployment, which would fail every record.
+        Throwable error = Causes.find(thrown, FailureRules::isLinkageOrMemoryError);
+        if (error != null) {
+            return new Verdict.Stop(StopReasons.unexpected("the transform for " + input, error));
+        }
+        // A deserializer that reads from elsewhere, such as a schema registry, may succeed the next time.
+        if (attempts < maxAttempts && (!unreadable || has(thrown, IOException.class))) {
+            long millis = FIRST_RETRY_MILLIS << (2 * Math.min(attempts - 1, 10));
+            return new Verdict.TryAgain(Duration.ofMillis(Math.min(millis, LONGEST_RETRY_MILLIS)));
+        }
+        String mistake = ApplicationMistakes.describe(thrown);
+        return mistake != null ? misconfigured(mistake, input, thrown) : giveUp(input, attempts, thrown);
+    }
+
+    /** {@return which exception counts, if a transform throws its own after {@code Outputs.send} has failed} */
+    public Throwable decisive(Throwable ofSend, Throwable ofTransform) {
+        if (isOwnOutage(ofSend)) {
+            return ofSend;
+        }
+        // If a serializer times out, only the transform can know whether the record is the cause.
+        if (has(ofTransform, RejectedRecordException.class)) {
+            return ofSend instanceof SerdeException ? ofSend : ofTransform;
+        }
+        // The transform may know that a failure of the serde is only temporary.
+        return Causes.find(ofTransform, this::isOutage) == null && affectsAllRecords(ofSend) ? ofSend : ofTransform;
+    }
+
+    private Verdict giveUp(Object input, int attempts, Throwable thrown) {
+        if (hasDeadLetterTopic) {
+            return new Verdict.GiveUp(attempts);
+        }
+        String advice = thrown instanceof TransformTimeoutException
+                ? ". If the transform waits for another system, give the client of that system a timeout below"
+                        + " transformTimeout. Otherwise increase transformTimeout"
+                : ". Correct the transform or the serde";
+        return new Verdict.Stop(StopReasons.of(
+                Kind.POISON_RECORD,
+                input + " cannot be processed (failed attempts: " + attempts + "): " + StopReasons.withoutPeriod(thrown)
+                        + advice
+                        + ", or set deadLetterTopic (Spring Boot: kafka-txn.processors.<bean>.dead-letter-topic)",
+                thrown));
+    }
+
+    private static Verdict misconfigured(String problem, Object input, Throwable thrown) {
+        return new Verdict.Stop(StopReasons.of(Kind.CONFIGURATION, problem + ". Input: " + input, thrown));
+    }
+
+    private boolean affectsAllRecords(Throwable thrown) {
+        return Causes.of(thrown)
+                        .anyMatch(cause -> isOutage(cause)
+                                || cause instanceof SerdeException
+                                || isAccessDenied(cause)
+                                || isLinkageOrMemoryError(cause))
+                || ApplicationMistakes.describe(thrown) != null;
+    }
+
+    private boolean isOutage(Throwable cause) {
+        return isOwnOutage(cause) || outages.test(cause);
+    }
+
+    private static boolean isOwnOutage(Throwable cause) {
+        return cause instanceof OutageException
+                || cause instanceof MissingTopicException
+                || cause instanceof NoAnswerException;
+    }
+
+    private static boolean isLinkageOrMemoryError(Throwable cause) {
+        return cause instanceof LinkageError || cause instanceof OutOfMemoryError;
+    }
+
+    private static boolean isAccessDenied(Throwable cause) {
+        return cause instanceof AuthenticationException || cause instanceof AuthorizationException;
+    }
+
+    private static boolean has(Throwable thrown, Class<? extends Throwable> type) {
+        return Causes.find(thrown, type::isInstance) != null;
+    }
+}

@@ -1,0 +1,39 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * Counts how often another client takes over one id of this lane. That happens once after a restart or a pause. If two
+ * running instances use the same id, it happens again and again. Not thread-safe.
+ *
+ * <p>Each id needs its own counter. The instance that reaches the limit does not take the id back, so the other one
+ * keeps it and does not reach the limit.
+ */
+public final class FencingCounter {
+    private static final Duration WINDOW = Duration.ofMinutes(5);
+    private static final int MAX = 5;
+
+    private final Deque<Long> times = new ArrayDeque<>();
+    private final int max;
+
+    /**
+     * Creates a counter.
+     *
+     * @param lane number of the lane. The limit grows by one with each lane. With equal limits, one instance could stop
+     *     because of one lane, and the other instance at the same time because of another lane
+     */
+    public FencingCounter(int lane) {
+        this.max = MAX + lane;
+    }
+
+    /** {@return whether the id was taken over too often, this time included} */
+    public boolean isTooOften(long now) {
+        times.add(now);
+        while (now - times.getFirst() > WINDOW.toNanos()) {
+            times.removeFirst();
+        }
+        return times.size() > max;
+    }
+}

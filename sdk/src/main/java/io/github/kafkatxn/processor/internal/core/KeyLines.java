@@ -1,0 +1,81 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import io.github.kafkatxn.processor.TransformOrder;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the order of the keys in one partition. A record may run if it is the first of its line, and no other record of
+ * the line runs. Two keys with the same hash share a line.
+ */
+final class KeyLines {
+    /** The records of a key that have reached the front of the partition, and are not transformed. */
+    private static final class Line {
+        final TreeSet<BufferedRecord> records = new TreeSet<>(BufferedRecord.IN_ORDER);
+        boolean running;
+    }
+
+    private final boolean ordered;
+    private final Map<Integer, Line> lines = new HashMap<>();
+
+    KeyLines(TransformOrder order) {
+        this.ordered = order == TransformOrder.KEY;
+    }
+
+    /**
+     * Returns whether a record may run now. Otherwise it is blocked until {@link #release} returns it.
+     *
+     * @param parallel whether the lane has several workers. A single worker needs a line only after a failure
+     */
+    boolean acquire(BufferedRecord record, boolean parallel) {
+        Line line = parallel || lineOf(record) != null ? join(record) : null;
+        if (line == null) {
+            return true;
+        }
+        if (line.running || line.records.first() != record) {
+            record.moveTo(RecordState.BLOCKED);
+            return false;
+        }
+        line.running = true;
+        return true;
+    }
+
+    /** Ends the run of a record. Returns a record that is no longer blocked, or null. */
+    @Nullable
+    BufferedRecord release(BufferedRecord record) {
+        Line line = lineOf(record);
+        if (line == null) {
+            return null;
+        }
+        line.running = false;
+        if (record.is(RecordState.TRANSFORMED)) {
+            line.records.remove(record);
+        }
+        if (line.records.isEmpty()) {
+            lines.remove(Arrays.hashCode(record.input.key()));
+            return null;
+        }
+        return line.records.first().is(RecordState.BLOCKED) ? line.records.first() : null;
+    }
+
+    /** Makes the later records of the key wait until this one is transformed. */
+    void hold(BufferedRecord record) {
+        join(record);
+    }
+
+    private @Nullable Line join(BufferedRecord record) {
+        if (!ordered || record.input.key() == null) {
+            return null;
+        }
+        Line line = lines.computeIfAbsent(Arrays.hashCode(record.input.key()), hash -> new Line());
+        line.records.add(record);
+        return line;
+    }
+
+    private @Nullable Line lineOf(BufferedRecord record) {
+        return lines.isEmpty() || record.input.key() == null ? null : lines.get(Arrays.hashCode(record.input.key()));
+    }
+}

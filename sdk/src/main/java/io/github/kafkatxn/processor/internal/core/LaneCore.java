@@ -1,0 +1,370 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import io.github.kafkatxn.processor.StopReason;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/** Receives all events of a lane, and answers what its threads do next. Not thread-safe, and never blocks. */
+public final class LaneCore {
+    private final CoreSettings settings;
+    private final List<PartitionQueue> partitions = new ArrayList<>();
+    private final MemoryBudget memory;
+    private final RetryQueue retries;
+    private final Outages outages;
+    private final Scheduler scheduler;
+    private final Transforms transforms;
+    private final Pace pace;
+    private final Turns turns;
+    private Phase phase = Phase.RUNNING;
+    private boolean paused;
+    private long changes;
+
+    /** Creates the core of a lane that has this many bytes of the heap. */
+    public LaneCore(CoreSettings settings, long heap, RandomGenerator random) {
+        this.settings = settings;
+        this.memory = new MemoryBudget(partitions, heap);
+        this.retries = new RetryQueue(settings.workers());
+        this.outages = new Outages(settings.giveUpAfter(), random);
+        this.scheduler = new Scheduler(settings.workers(), memory, retries);
+        this.transforms = new Transforms(scheduler, memory, retries, outages);
+        // A transaction takes at most half of the records, so that the lane can fetch meanwhile.
+        this.pace = new Pace(settings, memory.maxRecords / 2);
+        this.turns = new Turns(partitions, memory, pace, settings.commitInterval());
+    }
+
+    // The input
+
+    public void assigned(PartitionQueue queue) {
+        partitions.add(queue);
+    }
+
+    /** The group has no valid offset, so the lane begins to read here. It commits the offset even without a record. */
+    public void startAt(PartitionQueue queue, long offset, long now) {
+        queue.startAt(offset, now);
+        changes++;
+    }
+
+    /** The consumer has this position, although no poll has returned anything yet. */
+    public void idleAt(PartitionQueue queue, long offset) {
+        queue.idlePosition = offset;
+    }
+
+    /** Adds the records of a poll, after which the consumer has this position. */
+    public void polled(
+            PartitionQueue queue, List<BufferedRecord> records, @Nullable OffsetAndMetadata position, long now) {
+        queue.append(records, position, now);
+        if (records.isEmpty()) {
+            changes++;
+        } else {
+            queue.backlog.polled(records.get(0));
+            scheduler.schedule(queue);
+        }
+    }
+
+    /** Adds the only record of a queue, which must not reach the transform. */
+    public void polledDeadLetter(BufferedRecord record, Result letter, long now) {
+        record.queue.append(List.of(record), null, now);
+        transforms.finish(record, letter);
+        changes++;
+    }
+
+    /** {@return the partitions from which the lane must not fetch now} */
+    public Set<PartitionQueue> fullPartitions(long now) {
+        return memory.fullPartitions(now);
+    }
+
+    /** Starts no more transforms for these partitions, and commits their outputs without delay. */
+    public void leave(Collection<PartitionQueue> queues) {
+        queues.stream().filter(queue -> !isLost(queue)).forEach(queue -> queue.ownership = Ownership.LEAVING);
+        scheduler.retainOwned();
+        retries.retainOwned();
+        outages.retainOwned();
+        changes++;
+    }
+
+    /** Drops these partitions with their uncommitted records. */
+    public void remove(Collection<PartitionQueue> queues) {
+        leave(queues);
+        for (PartitionQueue queue : queues) {
+            memory.addOutputs(queue, -queue.outputBytes);
+            queue.ownership = Ownership.LOST;
+        }
+        partitions.removeIf(this::isLost);
+        memoryFreed();
+    }
+
+    // The workers. Each task ends with one call of a method that takes it.
+
+    /** {@return the records that a worker transforms next, or null} */
+    public @Nullable Task nextTask(long now) {
+        return startsTransforms() ? scheduler.next(now) : null;
+    }
+
+    /** {@return when an idle worker must call {@link #nextTask}} Each event can change the answer. */
+    public long nextTaskAt() {
+        return startsTransforms() ? scheduler.nextAt() : Times.NEVER;
+    }
+
+    /** The records of the task share this result, so one transaction contains all of them. */
+    public void transformed(Task task, Result result) {
+        transforms.transformed(task, result);
+        outputsAdded(task);
+    }
+
+    /** Each of the first records of the task has a result of its own. The others wait for a worker again. */
+    public void applied(Task task, List<Result> results, long now) {
+        transforms.applied(task, results, now);
+        outputsAdded(task);
+    }
+
+    /** One of these records has made the task fail. Each of them gets a task of its own, and no attempt counts. */
+    public void split(Task task, List<BufferedRecord> suspects) {
+        suspects.forEach(BufferedRecord::batchFailed);
+        transforms.end(task);
+    }
+
+    /**
+     * The first record of the task has failed, and does not become a dead letter now.
+     *
+     * @param existingTopics the output topics that are known to exist
+     * @return why the processor must stop. No further transform starts then, because a database would skip the record
+     */
+    public Optional<StopReason> failed(Task task, Verdict verdict, Set<String> existingTopics, long now) {
+        Optional<StopReason> reason = Optional.ofNullable(transforms.failed(task, verdict, existingTopics, now));
+        reason.ifPresent(present -> advanceTo(Phase.STOPPING));
+        return reason;
+    }
+
+    /** The first record of the task has a dead letter, which its next task stores in the database. */
+    public void storeDeadLetter(Task task, Result letter) {
+        transforms.storeDeadLetter(task, letter);
+    }
+
+    /** The task has no result, because the lane stops or has lost the partition. Does nothing if it has ended. */
+    public void abandon(Task task) {
+        if (!task.ended) {
+            transforms.end(task);
+        }
+    }
+
+    private void outputsAdded(Task task) {
+        if (turns.waitsForRecords() && task.first.queue.isNextToSend(task.first)) {
+            changes++;
+        }
+    }
+
+    private void memoryFreed() {
+        partitions.forEach(scheduler::schedule);
+    }
+
+    // The producers, 0 and 1
+
+    /** {@return whether an idle producer now has the turn, and must {@link #begin} a transaction} */
+    public boolean takeTurn(int producer, long now) {
+        boolean due = turnAt(producer) <= now;
+        if (due) {
+            turns.take(producer);
+        }
+        return due;
+    }
+
+    /** {@return when an idle producer must call {@link #takeTurn}, unless there are {@link #changes} before} */
+    public long turnAt(int producer) {
+        return commits() ? turns.turnAt(producer) : Times.NEVER;
+    }
+
+    /** Begins the transaction of a producer that was created with this {@link #timeFactor}. */
+    public TransactionContents begin(int producer, int timeFactor, long now) {
+        return pace.begin(producer, timeFactor, now);
+    }
+
+    public SendStep nextStep(TransactionContents transaction, long now) {
+        return commits() ? turns.next(transaction, phase == Phase.STOPPING, now) : new SendStep.End();
+    }
+
+    /**
+     * The brokers have acknowledged all outputs. Fixes the offsets, and gives the turn to the other producer.
+     *
+     * @return false if the transaction must be aborted
+     */
+    public boolean handOver(TransactionContents transaction, long flushBegan, long now) {
+        transaction.flushNanos = now - flushBegan;
+        changes++;
+        return commits() && turns.handOver(transaction, now);
+    }
+
+    /** {@return whether the lane still owns all partitions} Ask before each request with the offsets. */
+    public boolean mayCommit(TransactionContents transaction) {
+        return transaction.offsets.keySet().stream().noneMatch(this::isLost);
+    }
+
+    /** {@return the partitions whose offsets {@link #wasCommitted} needs} */
+    public List<PartitionQueue> witnesses(TransactionContents transaction) {
+        return transaction.witnesses();
+    }
+
+    /** {@return whether these offsets of the group show that a transaction in doubt was committed} */
+    public boolean wasCommitted(TransactionContents transaction, Map<TopicPartition, OffsetAndMetadata> committed) {
+        return transaction.matches(committed);
+    }
+
+    public void committed(TransactionContents transaction, long now) {
+        turns.committed(transaction, now);
+        memoryFreed();
+        changes++;
+    }
+
+    /** {@return whether a producer whose transaction has failed must wait before it calls {@link #notCommitted}} */
+    public boolean waitsForPrevious(int producer) {
+        return commits() && turns.waitsForPrevious(producer);
+    }
+
+    /** The transaction of this producer is aborted. Its outputs are sent again, but not before this time. */
+    public void notCommitted(int producer, long retryAt) {
+        if (commits()) {
+            turns.notCommitted(producer, retryAt);
+            changes++;
+        }
+    }
+
+    /** Discards the outputs of a record of this transaction, or of {@link #readyToSend}. The transaction must abort. */
+    public void rejected(TransactionContents transaction, BufferedRecord record, Throwable reason) {
+        turns.mustAbort(transaction.producer);
+        transforms.rejected(record, reason);
+        memoryFreed();
+    }
+
+    /** {@return the records that the producer with the turn would send next} */
+    public List<BufferedRecord> readyToSend() {
+        return partitions.stream().flatMap(PartitionQueue::readyToSend).toList();
+    }
+
+    /** Lowers the {@link Pace}. Returns whether the next attempt has more time than this transaction had. */
+    public boolean slowDown(TransactionContents transaction, Pace.Symptom symptom, long now) {
+        return pace.failed(transaction, symptom, now);
+    }
+
+    /** {@return by how much a producer must multiply its transaction timeout and its call timeout} */
+    public int timeFactor() {
+        return pace.timeFactor();
+    }
+
+    /** With this factor above 1, the transaction timeout exceeds the maximum of the brokers. */
+    public void timeRejected(int factor) {
+        pace.timeRejected(factor);
+    }
+
+    // The lane
+
+    public void setPaused(boolean pause, long now) {
+        if (paused && !pause && settings.pausesTransforms()) {
+            outages.resumed(now);
+        }
+        paused = pause;
+    }
+
+    /** The lane's part of the heap changes when other processors start or stop. */
+    public void setHeap(long bytes) {
+        memory.heap = bytes;
+        memoryFreed();
+    }
+
+    /** Does nothing if the lane is already in a later phase. Needs no memory. */
+    public void advanceTo(Phase next) {
+        if (next.compareTo(phase) > 0) {
+            phase = next;
+            changes++;
+        }
+    }
+
+    // Questions
+
+    /** {@return a number that changes whenever a waiting producer, or the polling thread, must ask again} */
+    public long changes() {
+        return changes;
+    }
+
+    public boolean startsTransforms() {
+        return phase == Phase.RUNNING && !(paused && settings.pausesTransforms());
+    }
+
+    public boolean commits() {
+        return phase.compareTo(Phase.NO_COMMITS) < 0;
+    }
+
+    public boolean isClosed() {
+        return phase == Phase.CLOSED;
+    }
+
+    public boolean isPaused() {
+        return paused;
+    }
+
+    public List<PartitionQueue> partitions() {
+        return List.copyOf(partitions);
+    }
+
+    /** {@return whether the lane stops, is giving up the partition, or has lost it} */
+    public boolean isLeaving(PartitionQueue queue) {
+        return phase != Phase.RUNNING || queue.ownership != Ownership.OWNED;
+    }
+
+    public boolean isLost(PartitionQueue queue) {
+        return queue.ownership == Ownership.LOST;
+    }
+
+    /** {@return whether a transform of this partition runs, or a commit is to come} */
+    public boolean isWorkingOn(PartitionQueue queue) {
+        return queue.backlog.isRunning() || (commits() && queue.mustCommit());
+    }
+
+    /** {@return whether a commit is to come} Records that wait for their transform do not count. */
+    public boolean mustCommit() {
+        return commits() && partitions.stream().anyMatch(PartitionQueue::mustCommit);
+    }
+
+    public boolean hasOutputs(BufferedRecord record) {
+        return record.is(RecordState.TRANSFORMED) || record.is(RecordState.SENT) || record.is(RecordState.DONE);
+    }
+
+    public boolean isEmpty() {
+        return memory.records() == 0;
+    }
+
+    public PartitionQueue.Progress progress(PartitionQueue queue) {
+        return queue.progress();
+    }
+
+    /** {@return the offset of the first uncommitted record, for each partition whose position is known} */
+    public Map<TopicPartition, Long> positions() {
+        Map<TopicPartition, Long> positions = new HashMap<>();
+        partitions.forEach(
+                queue -> positions.put(queue.partition, queue.progress().offset()));
+        positions.values().removeIf(offset -> offset < 0);
+        return positions;
+    }
+
+    /** {@return the number of records that wait for their next attempt} */
+    public int delayedRecords() {
+        return isClosed() ? 0 : retries.size();
+    }
+
+    public boolean hasOutage() {
+        return !isClosed() && !outages.isEmpty();
+    }
+
+    /** {@return since when a record waits for the end of an outage} */
+    public OptionalLong outageSince(BufferedRecord record) {
+        return outages.since(record);
+    }
+}

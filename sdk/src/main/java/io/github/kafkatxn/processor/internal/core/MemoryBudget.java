@@ -1,0 +1,103 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Limits the memory of a lane: the input by pausing partitions, and the outputs by holding back transforms. */
+final class MemoryBudget {
+    private static final int FEWEST_RECORDS = 4_000;
+    private static final int MOST_RECORDS = 50_000;
+    private static final int USUAL_RECORD_BYTES = 1_000;
+    private static final long MOST_BYTES = 64L << 20;
+
+    /** The share of a partition is never smaller, however many partitions there are. */
+    private static final long SMALLEST_SHARE = 64L << 10;
+
+    final int maxRecords;
+
+    /** The lane's part of the heap. */
+    long heap;
+
+    private final List<PartitionQueue> partitions;
+    private long outputBytes;
+
+    MemoryBudget(List<PartitionQueue> partitions, long heap) {
+        this.partitions = partitions;
+        this.heap = heap;
+        this.maxRecords = (int) Math.max(FEWEST_RECORDS, Math.min(MOST_RECORDS, maxBytes() / USUAL_RECORD_BYTES));
+    }
+
+    /** {@return how many bytes the input records may use} The outputs may use as many. */
+    private long maxBytes() {
+        return Math.min(MOST_BYTES, heap / 10);
+    }
+
+    /** Counts outputs that a partition has gained or, with a negative size, freed. */
+    void addOutputs(PartitionQueue queue, long bytes) {
+        if (queue.ownership != Ownership.LOST) {
+            queue.outputBytes += bytes;
+            outputBytes += bytes;
+        }
+    }
+
+    /** {@return whether half of the memory for outputs is in use} */
+    boolean hasManyOutputs() {
+        return outputBytes > maxBytes() / 2;
+    }
+
+    /**
+     * Returns whether a record may add outputs now. A partition may always have its share, and more while half of the
+     * memory is free. Its oldest record never waits, because no later outputs can be committed before it.
+     */
+    boolean hasRoomFor(BufferedRecord record) {
+        if (!hasManyOutputs()) {
+            return true;
+        }
+        PartitionQueue queue = record.queue;
+        long share = Math.max(SMALLEST_SHARE, maxBytes() / partitions.size());
+        return queue.rules.reservesMemory() && (queue.outputBytes <= share || queue.isOldest(record));
+    }
+
+    /**
+     * Finds the partitions from which the lane must not fetch more records now.
+     *
+     * <p>If the lane has enough records, it pauses all partitions. If it paused only some of them, the consumer would
+     * wait up to {@code fetch.max.wait.ms} for records of the others. During this time it could not fetch from the
+     * paused partitions, even if the lane resumed them.
+     *
+     * <p>A partition with slow or failing transforms has its own limit, so that the other partitions continue. One
+     * fetch can exceed this limit. If such partitions need a quarter of the lane's heap, the lane therefore pauses all
+     * partitions of their topics. It pauses the other topics too if all records need two fifths.
+     */
+    Set<PartitionQueue> fullPartitions(long now) {
+        long records = 0;
+        long bytes = 0;
+        long slowBytes = 0;
+        Set<PartitionQueue> full = new HashSet<>();
+        Set<String> slowTopics = new HashSet<>();
+        for (PartitionQueue queue : partitions) {
+            if (!queue.isSlow(now)) {
+                records += queue.size();
+                bytes += queue.inputBytes();
+                continue;
+            }
+            slowBytes += queue.inputBytes();
+            slowTopics.add(queue.partition.topic());
+            if (queue.size() > maxRecords / partitions.size() || queue.inputBytes() > maxBytes() / partitions.size()) {
+                full.add(queue);
+            }
+        }
+        if (slowBytes > heap / 4) {
+            partitions.stream()
+                    .filter(queue -> slowTopics.contains(queue.partition.topic()))
+                    .forEach(full::add);
+        }
+        boolean enough = records > maxRecords || bytes > maxBytes() || bytes + slowBytes > heap * 2 / 5;
+        return enough ? Set.copyOf(partitions) : full;
+    }
+
+    long records() {
+        return partitions.stream().mapToLong(PartitionQueue::size).sum();
+    }
+}

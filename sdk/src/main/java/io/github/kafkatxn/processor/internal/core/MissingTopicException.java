@@ -1,0 +1,24 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** An output topic does not exist. The record waits at most one minute for it, then the processor stops. */
+public final class MissingTopicException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    /** A topic may be created a little later than the processor is started. */
+    private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
+
+    final String topic;
+
+    public MissingTopicException(String topic, @Nullable Throwable cause) {
+        super("The output topic " + topic + " does not exist. Create it, or correct the name", cause);
+        this.topic = topic;
+    }
+
+    /** {@return whether the processor has waited long enough for a topic} */
+    public static boolean isTooLate(Duration waited, Duration giveUpAfter) {
+        return waited.compareTo(LONGEST_WAIT) > 0 || waited.compareTo(giveUpAfter) > 0;
+    }
+}

@@ -1,0 +1,105 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import java.time.Duration;
+
+/**
+ * Decides how much a transaction attempts, and how much time it gets. Each {@link Symptom} lowers the pace, and quick
+ * commits raise it again. Both producers of a lane have the same pace.
+ */
+public final class Pace {
+    static final int RECORDS_AT_ONCE = 1_000;
+
+    private static final int SMALL_TRANSACTION = 10;
+    private static final int COMMITS_ONE_BY_ONE = 4;
+    private static final int COMMITS_WITH_MORE_TIME = 100;
+    private static final long LONGEST_TIMEOUT = Duration.ofMinutes(1).toNanos();
+    private static final long TIME_IN_PARTS = Duration.ofMinutes(5).toNanos();
+
+    /**
+     * Why a transaction has failed, if no single record is known to be the cause. Each one includes the earlier ones.
+     */
+    public enum Symptom {
+        /** Small transactions follow, which flush after each record. That shows which record is invalid or slow. */
+        UNCLEAR,
+        /** The brokers have not answered in time. The timeouts double. */
+        SLOW,
+        /**
+         * The producer had also split record batches, so an output may be too large. Before the timeouts double, the
+         * producers flush large and tiny outputs separately.
+         */
+        SLOW_AFTER_SPLIT
+    }
+
+    private final CoreSettings settings;
+    private final int largest;
+    private int maxRecords;
+    private int timeFactor = 1;
+    private long largestTimeFactor;
+
+    /** Since the last symptom or, once the transactions are large again, since the last slow commit. */
+    private long quickCommits = COMMITS_ONE_BY_ONE;
+
+    private long inPartsUntil = Times.AT_ONCE;
+
+    Pace(CoreSettings settings, int largest) {
+        this.settings = settings;
+        this.largest = largest;
+        this.maxRecords = largest;
+        this.largestTimeFactor = LONGEST_TIMEOUT / settings.transactionTimeout().toNanos();
+    }
+
+    /** {@return whether the next attempt has more time than this one had} */
+    boolean failed(TransactionContents transaction, Symptom symptom, long now) {
+        maxRecords = SMALL_TRANSACTION;
+        quickCommits = 0;
+        boolean needsTime = symptom == Symptom.SLOW;
+        if (symptom == Symptom.SLOW_AFTER_SPLIT) {
+            needsTime = transaction.sendsInParts;
+            inPartsUntil = now + TIME_IN_PARTS;
+            transaction.last.forEach(
+                    (queue, last) -> queue.suspectsBefore = Math.max(queue.suspectsBefore, last.number + 1));
+        }
+        if (needsTime && 2L * transaction.timeFactor <= largestTimeFactor) {
+            timeFactor = Math.max(timeFactor, 2 * transaction.timeFactor);
+        }
+        return timeFactor > transaction.timeFactor;
+    }
+
+    void committed(TransactionContents transaction, long now) {
+        // After a slow flush, or with a larger step, a transaction could exceed what a quota lets through in time.
+        if (transaction.flushNanos <= settings.callTimeout().toNanos() / 5 * transaction.timeFactor) {
+            maxRecords = Math.min(largest, Math.max(maxRecords, 2 * transaction.records.size()));
+            quickCommits++;
+        }
+        if (now - transaction.begunAt >= settings.transactionTimeout().toNanos() / 2) {
+            quickCommits = Math.min(quickCommits, COMMITS_ONE_BY_ONE);
+        }
+        if (quickCommits >= COMMITS_WITH_MORE_TIME) {
+            timeFactor = 1;
+        }
+    }
+
+    /** The timeouts never grow this far again. */
+    void timeRejected(int factor) {
+        largestTimeFactor = Math.min(largestTimeFactor, factor / 2);
+        timeFactor = Math.min(timeFactor, factor / 2);
+    }
+
+    TransactionContents begin(int producer, int factor, long now) {
+        return new TransactionContents(
+                producer, now, settings.transactionTimeout().toNanos() * factor, factor, now < inPartsUntil);
+    }
+
+    /** {@return how many more records a transaction may take} The first record is always allowed. */
+    int room(TransactionContents transaction, long now) {
+        return transaction.isOld(now) && !transaction.records.isEmpty() ? 0 : maxRecords - transaction.records.size();
+    }
+
+    boolean sendsOneByOne() {
+        return quickCommits < COMMITS_ONE_BY_ONE;
+    }
+
+    int timeFactor() {
+        return timeFactor;
+    }
+}

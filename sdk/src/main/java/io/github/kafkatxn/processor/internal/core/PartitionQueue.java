@@ -1,0 +1,219 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The uncommitted records of one assigned partition, in the order in which they were read. If the partition is revoked
+ * and assigned again, it gets a new queue. Only the core changes it.
+ */
+public final class PartitionQueue {
+    private static final long SLOW = Duration.ofSeconds(1).toNanos();
+
+    /** A position after transaction markers waits this long for a record, with which it is committed for free. */
+    private static final long POSITION_DELAY = Duration.ofMillis(100).toNanos();
+
+    public final TopicPartition partition;
+
+    /** The topic to which the offsets belong; null if no broker has described it. */
+    public final @Nullable Uuid topicId;
+
+    final PartitionRules rules;
+    final Backlog backlog;
+    Ownership ownership = Ownership.OWNED;
+    long outputBytes;
+
+    /** The records before this number were in a transaction that has timed out after a split of record batches. */
+    long suspectsBefore;
+
+    /** The position of the consumer while no poll has returned anything for this partition, or -1. */
+    long idlePosition = -1;
+
+    private @Nullable BufferedRecord first;
+    private @Nullable BufferedRecord last;
+
+    /** The oldest record that is not part of a transaction. */
+    private @Nullable BufferedRecord unsent;
+
+    /** Where the consumer continues; later than the last record if only markers or aborted records follow it. */
+    private @Nullable OffsetAndMetadata position;
+
+    private long polledAt;
+
+    /** Where the lane began to read because the group had no valid offset, until an offset is committed. */
+    private @Nullable OffsetAndMetadata start;
+
+    private long committed = -1;
+    private long inputBytes;
+    private long received;
+
+    /**
+     * A snapshot of a queue.
+     *
+     * @param offset of the oldest uncommitted record, or the position if there is none; -1 if it is not known
+     * @param committed the last offset that this lane has committed, or -1
+     * @param received the number of records that polls have returned
+     * @param hasUncommittedStart whether the group still has no valid offset
+     */
+    public record Progress(long offset, long committed, long received, boolean hasUncommittedStart) {}
+
+    public PartitionQueue(TopicPartition partition, @Nullable Uuid topicId, PartitionRules rules) {
+        this.partition = partition;
+        this.topicId = topicId;
+        this.rules = rules;
+        this.backlog = new Backlog(rules);
+    }
+
+    void startAt(long offset, long now) {
+        start = new OffsetAndMetadata(offset);
+        append(List.of(), start, now);
+    }
+
+    void append(List<BufferedRecord> records, @Nullable OffsetAndMetadata next, long now) {
+        for (BufferedRecord record : records) {
+            record.number = received++;
+            inputBytes += record.size;
+            if (last == null) {
+                first = record;
+            } else {
+                last.next = record;
+            }
+            last = record;
+            if (unsent == null) {
+                unsent = record;
+            }
+        }
+        position = next;
+        polledAt = now;
+    }
+
+    /** Moves transformed records to a transaction, in order. Exceeds the limit rather than divide a batch. */
+    void send(List<BufferedRecord> target, int limit) {
+        boolean mayEnd = true;
+        while (unsent != null && unsent.is(RecordState.TRANSFORMED) && (target.size() < limit || !mayEnd)) {
+            unsent.moveTo(RecordState.SENT);
+            target.add(unsent);
+            mayEnd = unsent.endsBatch();
+            unsent = unsent.next;
+        }
+    }
+
+    /** Takes all records back from transactions that were not committed. */
+    void sendAgain() {
+        for (BufferedRecord record = first; record != null && record != unsent; record = record.next) {
+            if (record.is(RecordState.SENT)) {
+                record.moveTo(RecordState.TRANSFORMED);
+            }
+        }
+        unsent = first;
+    }
+
+    /** {@return the records that {@link #send} would take without a limit} */
+    Stream<BufferedRecord> readyToSend() {
+        return Stream.iterate(
+                unsent, record -> record != null && record.is(RecordState.TRANSFORMED), record -> record.next);
+    }
+
+    /** {@return the offset to commit with a transaction that has all records up to this one} */
+    OffsetAndMetadata offsetAfter(BufferedRecord record) {
+        return record.next == null && position != null
+                ? position
+                : new OffsetAndMetadata(record.input.offset() + 1, record.input.leaderEpoch(), "");
+    }
+
+    /**
+     * Returns an offset to commit without a record, or null. There is one in two cases:
+     *
+     * <ul>
+     *   <li>Only transaction markers or aborted records follow the last committed offset. Without a commit of the
+     *       position after them, the lag of the group would never reach zero.
+     *   <li>The lane has begun to read the partition, and no record is processed yet. If the lane stopped now without a
+     *       committed offset, {@code auto.offset.reset=latest} would skip the first record.
+     * </ul>
+     */
+    @Nullable
+    OffsetAndMetadata offsetWithoutRecord() {
+        if (first == null) {
+            return position != null && (start != null || position.offset() != committed) ? position : start;
+        }
+        // After a reset, records before the new start may still wait for their transform.
+        return start == null || first != unsent
+                ? null
+                : new OffsetAndMetadata(Math.min(start.offset(), first.input.offset()));
+    }
+
+    /** {@return when this partition needs a new transaction} */
+    long needsTransactionAt() {
+        if (unsent != null && unsent.is(RecordState.TRANSFORMED)) {
+            return Times.AT_ONCE;
+        }
+        return offsetWithoutRecord() == null ? Times.NEVER : start != null ? Times.AT_ONCE : polledAt + POSITION_DELAY;
+    }
+
+    /** {@return whether the lane would waste work, or have no offset, if it gave up the partition now} */
+    boolean mustCommit() {
+        return start != null || (first != null && (first != unsent || first.is(RecordState.TRANSFORMED)));
+    }
+
+    /** {@return whether a rebalance or a transform waits for the next commit} */
+    boolean isUrgent() {
+        return (ownership == Ownership.LEAVING && mustCommit()) || (start != null && rules.needsStartOffset());
+    }
+
+    void offsetCommitted(OffsetAndMetadata offset) {
+        committed = offset.offset();
+        start = null;
+    }
+
+    void recordCommitted(BufferedRecord record) {
+        if (record != first) {
+            throw new IllegalStateException(record + " was committed before " + first);
+        }
+        record.moveTo(RecordState.DONE);
+        inputBytes -= record.size;
+        first = record.next;
+        // A committed record may be in the old generation of the heap, where it would keep all later records alive.
+        record.next = null;
+        if (first == null) {
+            last = null;
+        }
+    }
+
+    boolean isOldest(BufferedRecord record) {
+        return record == first;
+    }
+
+    boolean isNextToSend(BufferedRecord record) {
+        return record == unsent;
+    }
+
+    /** {@return whether records are uncommitted long after the last poll that returned any} */
+    boolean isSlow(long now) {
+        return first != null && now - polledAt > SLOW;
+    }
+
+    long size() {
+        return first == null ? 0 : received - first.number;
+    }
+
+    long inputBytes() {
+        return inputBytes;
+    }
+
+    Progress progress() {
+        long offset = first != null
+                ? first.input.offset()
+                : position != null ? position.offset() : Math.max(committed, idlePosition);
+        return new Progress(offset, committed, received, start != null);
+    }
+
+    @Override
+    public String toString() {
+        return partition.toString();
+    }
+}

@@ -1,0 +1,32 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import io.github.kafkatxn.processor.TransformOrder;
+
+/**
+ * Describes a kind of transform and of group in the terms of the core.
+ *
+ * @param order which records wait for each other
+ * @param recordsAtOnce how many consecutive records a worker receives at most
+ * @param needsStartOffset whether the transform waits until the group has an offset, so that its commit is urgent
+ * @param reservesMemory whether the partition has its own share of the memory. It needs one if outputs can wait behind
+ *     an unfinished record
+ */
+public record PartitionRules(
+        TransformOrder order, int recordsAtOnce, boolean needsStartOffset, boolean reservesMemory) {
+    private static final int BATCH = 250;
+
+    /** The database stores one position for a partition, so it applies the records in order. */
+    public static final PartitionRules DATABASE = new PartitionRules(TransformOrder.PARTITION, BATCH, true, true);
+
+    /** Records of a share group have no order, so each one has a {@link PartitionQueue} of its own. */
+    public static final PartitionRules SHARED_RECORD = new PartitionRules(TransformOrder.NONE, 1, false, false);
+
+    public static PartitionRules ofRecords(TransformOrder order) {
+        return new PartitionRules(order, 1, false, true);
+    }
+
+    /** A batch has many keys, so only the order of the partition keeps the order of each key. */
+    public static PartitionRules ofBatches(TransformOrder order) {
+        return new PartitionRules(order == TransformOrder.KEY ? TransformOrder.PARTITION : order, BATCH, false, true);
+    }
+}

@@ -1,0 +1,12 @@
+package io.github.kafkatxn.processor.internal.core;
+
+/** How far the stop of a lane has come. A lane never returns to an earlier phase. */
+public enum Phase {
+    RUNNING,
+    /** No transform starts. The producers commit the finished ones without delay. */
+    STOPPING,
+    /** No further transaction reaches its commit. The commit threads end. */
+    NO_COMMITS,
+    /** The workers end too. */
+    CLOSED
+}

@@ -1,0 +1,15 @@
+package io.github.kafkatxn.processor.internal.core;
+
+/** The state that only a record has which has failed, alone or in a batch. */
+record RetryData(History history, Batching batching) {
+    /** Whether the record may be part of a batch. */
+    enum Batching {
+        /** Its batch has failed. If an outage was the cause, it joins a batch again afterwards. */
+        SUSPECT,
+        /**
+         * That happens only once, because the batch itself may cause the outage, for example by exceeding a rate limit.
+         */
+        REJOINED,
+        ALONE
+    }
+}

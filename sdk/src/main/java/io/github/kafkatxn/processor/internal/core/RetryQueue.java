@@ -1,0 +1,79 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Contains the failed records of a lane until their next attempt. A retry that is due precedes other records, but slow
+ * retries must not take all the time of the workers. So other records come first for a while after an attempt during an
+ * outage, and after each late attempt of a record.
+ */
+final class RetryQueue {
+    /** The attempts after this number of failures are late attempts. They need a high {@code maxAttempts}. */
+    private static final int FAILURES_BEFORE_LATE_ATTEMPTS = 5;
+
+    private record Delayed(BufferedRecord record, long dueAt) {}
+
+    private static final class Line {
+        final PriorityQueue<Delayed> records = new PriorityQueue<>(Comparator.comparingLong(Delayed::dueAt));
+
+        /** Before this time, other records precede these. */
+        long urgentFrom = Times.AT_ONCE;
+
+        long dueAt() {
+            return records.isEmpty() ? Times.NEVER : records.element().dueAt();
+        }
+
+        boolean isReady(long now, boolean onlyUrgent) {
+            return dueAt() <= now && (!onlyUrgent || urgentFrom <= now);
+        }
+    }
+
+    private final int workers;
+    private final Line early = new Line();
+
+    /** Separate, so that slow late attempts do not delay the first retries of other records. */
+    private final Line late = new Line();
+
+    RetryQueue(int workers) {
+        this.workers = workers;
+    }
+
+    /** Adds the first record of a task that has ended now. */
+    void add(Task task, Duration delay, boolean outage, long now) {
+        long timePerWorker = (now - task.startedAt) / workers;
+        Line line = early;
+        if (outage) {
+            early.urgentFrom = now + timePerWorker;
+        } else if (task.first.history().failedAttempts() >= FAILURES_BEFORE_LATE_ATTEMPTS) {
+            line = late;
+            // Space these retries apart, so that they use at most half of the workers' time.
+            late.urgentFrom = Math.max(now, late.urgentFrom) + timePerWorker;
+        }
+        line.records.add(new Delayed(task.first, now + delay.toNanos()));
+    }
+
+    /** Removes a record that is due; with {@code onlyUrgent}, one that also precedes other records. */
+    @Nullable
+    BufferedRecord poll(long now, boolean onlyUrgent) {
+        Line line = early.isReady(now, onlyUrgent) ? early : late;
+        return line.isReady(now, onlyUrgent) ? line.records.remove().record() : null;
+    }
+
+    void retainOwned() {
+        for (Line line : List.of(early, late)) {
+            line.records.removeIf(each -> each.record().queue.ownership != Ownership.OWNED);
+        }
+    }
+
+    long dueAt() {
+        return Math.min(early.dueAt(), late.dueAt());
+    }
+
+    int size() {
+        return early.records.size() + late.records.size();
+    }
+}

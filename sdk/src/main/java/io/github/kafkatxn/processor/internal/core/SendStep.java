@@ -1,0 +1,15 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import java.util.List;
+
+/** The next step of the producer that has the turn. */
+public sealed interface SendStep {
+    /** Send all outputs of these records, in order. With {@code flushEach}, flush after each record. */
+    record Send(List<BufferedRecord> records, boolean flushEach) implements SendStep {}
+
+    /** Ask again at this time, or after a change. */
+    record Wait(long until) implements SendStep {}
+
+    /** Flush, and try to hand over. */
+    record End() implements SendStep {}
+}

@@ -1,0 +1,14 @@
+package io.github.kafkatxn.processor.internal.core;
+
+/** An enum of states with a table of legal moves. */
+interface State<S extends State<S>> {
+    boolean allows(S next);
+
+    /** Returns the next state. An illegal move is a defect of the engine, after which the lane commits nothing. */
+    default S moveTo(S next, Object owner) {
+        if (!allows(next)) {
+            throw new IllegalStateException(owner + " cannot move from " + this + " to " + next);
+        }
+        return next;
+    }
+}

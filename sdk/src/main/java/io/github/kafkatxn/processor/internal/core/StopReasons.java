@@ -1,0 +1,76 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import io.github.kafkatxn.internal.client.Causes;
+import io.github.kafkatxn.internal.error.ErrorBuilder;
+import io.github.kafkatxn.processor.StopReason;
+import io.github.kafkatxn.processor.StopReason.Kind;
+import io.github.kafkatxn.result.ErrorCategory;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
+import java.util.Optional;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.config.ConfigException;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the reasons for which a processor stops. */
+public final class StopReasons {
+    private StopReasons() {}
+
+    public static StopReason of(Kind kind, String message) {
+        return new StopReason(kind, message, Optional.empty());
+    }
+
+    public static StopReason of(Kind kind, String message, Throwable cause) {
+        return new StopReason(kind, message, Optional.of(cause));
+    }
+
+    /** Creates the reason for an error that a person has to fix. The message of the error says what to change. */
+    public static StopReason of(TxnError error) {
+        boolean configuration = error.category() == ErrorCategory.INVALID_CONFIGURATION
+                || (error.operation() == Operation.INIT && error.cause() instanceof KafkaException);
+        // The processor ends its transactions itself.
+        String change = error.nextStep()
+                .replace("abort an open transaction or close the producer, and ", "")
+                .replaceFirst("close this producer, (change .*?), then create one[^)]*\\)", "$1 before trying again");
+        // A ConfigException has its own advice.
+        String message = error.cause() instanceof ConfigException
+                ? error.description()
+                : ErrorBuilder.from(error).nextStep(change).build().message();
+        return of(configuration ? Kind.CONFIGURATION : Kind.UNEXPECTED, message, error.cause());
+    }
+
+    public static StopReason requested() {
+        return of(Kind.REQUESTED, "The application, a signal or an interrupt has requested the stop.");
+    }
+
+    /**
+     * Creates the reason for an unexpected exception.
+     *
+     * @param where names the code that has thrown it
+     */
+    public static StopReason unexpected(String where, Throwable thrown) {
+        // If a client cannot be created, only the cause of its exception says why.
+        Throwable cause = thrown instanceof KafkaException && thrown.getCause() != null ? thrown.getCause() : thrown;
+        String message = Causes.withAll("Unexpected exception in " + where + ": " + cause, cause);
+        try {
+            TxnError error = ErrorClassifier.classify(Operation.INIT, cause, Condition.NEW);
+            return error.category() == ErrorCategory.INVALID_CONFIGURATION
+                    ? of(error)
+                    : of(Kind.UNEXPECTED, message, cause);
+        } catch (Throwable classes) {
+            // A class of the classifier cannot be loaded. The processor still needs a reason.
+            return of(Kind.UNEXPECTED, message, cause);
+        }
+    }
+
+    /**
+     * Removes the period at the end of an exception, so that a message can continue with the next sentence. Only some
+     * exceptions end with a period.
+     */
+    public static String withoutPeriod(@Nullable Object exception) {
+        String text = String.valueOf(exception);
+        return text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
+    }
+}

@@ -1,0 +1,96 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+
+/** The input records and the offsets of one transaction. They change only in the calls of its own producer. */
+public final class TransactionContents {
+    /** Whether the producer must flush between large and tiny outputs. */
+    public final boolean sendsInParts;
+
+    final int producer;
+    final long begunAt;
+    final int timeFactor;
+    final List<BufferedRecord> records = new ArrayList<>();
+
+    /** The last record of each partition. */
+    final Map<PartitionQueue, BufferedRecord> last = new LinkedHashMap<>();
+
+    /** Empty until the producer hands over. */
+    final Map<PartitionQueue, OffsetAndMetadata> offsets = new LinkedHashMap<>();
+
+    /** The transaction accepts no more records. */
+    boolean complete;
+
+    boolean hasSuspects;
+    long flushNanos;
+    private final long timeout;
+
+    TransactionContents(int producer, long begunAt, long timeout, int timeFactor, boolean sendsInParts) {
+        this.producer = producer;
+        this.begunAt = begunAt;
+        this.timeout = timeout;
+        this.timeFactor = timeFactor;
+        this.sendsInParts = sendsInParts;
+    }
+
+    /** {@return whether one of its records probably has an output that is too large} */
+    public boolean hasSuspects() {
+        return hasSuspects;
+    }
+
+    public List<BufferedRecord> records() {
+        return Collections.unmodifiableList(records);
+    }
+
+    /** {@return the partitions of its records or, without records, of its offsets} */
+    public Set<PartitionQueue> partitions() {
+        return Collections.unmodifiableSet(records.isEmpty() ? offsets.keySet() : last.keySet());
+    }
+
+    public Map<PartitionQueue, OffsetAndMetadata> offsets() {
+        return Collections.unmodifiableMap(offsets);
+    }
+
+    /** {@return whether half of the transaction timeout has passed} */
+    public boolean isOld(long now) {
+        return now - begunAt > timeout / 2;
+    }
+
+    /** {@return whether the transaction timeout has passed} */
+    public boolean isExpired(long now) {
+        return now - begunAt >= timeout;
+    }
+
+    /**
+     * {@return the partitions whose committed offsets can show how this transaction has ended} A partition without
+     * records may have had the same offset before. The new owner of a lost partition may commit the same offset.
+     */
+    List<PartitionQueue> witnesses() {
+        return partitions().stream()
+                .filter(queue -> queue.ownership != Ownership.LOST)
+                .toList();
+    }
+
+    /** An equal offset indicates a commit. A smaller one proves an abort. A greater one may be from before a reset. */
+    boolean matches(Map<TopicPartition, OffsetAndMetadata> committed) {
+        boolean equal = false;
+        for (PartitionQueue queue : witnesses()) {
+            OffsetAndMetadata ofGroup = committed.get(queue.partition);
+            long ours = Objects.requireNonNull(offsets.get(queue)).offset();
+            // The deletion of a topic also removes its offsets. But offsets alone can always be committed again.
+            if (ofGroup == null ? records.isEmpty() : ofGroup.offset() < ours) {
+                return false;
+            }
+            equal |= ofGroup != null && ofGroup.offset() == ours;
+        }
+        return equal;
+    }
+}

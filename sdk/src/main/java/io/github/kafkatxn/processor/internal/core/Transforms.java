@@ -1,0 +1,107 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import io.github.kafkatxn.processor.StopReason;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Applies the end of a task, or the rejection of an output, to the records. */
+final class Transforms {
+    private final Scheduler scheduler;
+    private final MemoryBudget memory;
+    private final RetryQueue retries;
+    private final Outages outages;
+    private final RetryDelays delays = new RetryDelays();
+
+    Transforms(Scheduler scheduler, MemoryBudget memory, RetryQueue retries, Outages outages) {
+        this.scheduler = scheduler;
+        this.memory = memory;
+        this.retries = retries;
+        this.outages = outages;
+    }
+
+    void transformed(Task task, Result result) {
+        int count = task.records.size();
+        for (int i = 0; i < count; i++) {
+            BufferedRecord record = task.records.get(i);
+            record.batch = count > 1 ? task.records : null;
+            finish(record, i == count - 1 ? result : Result.NONE);
+        }
+        end(task);
+    }
+
+    void applied(Task task, List<Result> results, long now) {
+        for (int i = 0; i < results.size(); i++) {
+            finish(task.records.get(i), results.get(i));
+        }
+        if (outages.since(task.first).isPresent()) {
+            // A pause has prevented the attempt, so the record still waits for the end of its outage.
+            delay(task, Duration.ZERO, true, now);
+        }
+        end(task);
+    }
+
+    void finish(BufferedRecord record, Result result) {
+        record.moveTo(RecordState.TRANSFORMED);
+        record.result = result;
+        memory.addOutputs(record.queue, result.bytes());
+        delays.finished(result);
+        if (outages.end(record)) {
+            record.queue.backlog.outageEnded();
+        }
+    }
+
+    void storeDeadLetter(Task task, Result letter) {
+        outages.end(task.first);
+        task.first.failed(task.history.withDeadLetter(letter));
+        end(task);
+    }
+
+    @Nullable
+    StopReason failed(Task task, Verdict verdict, Set<String> existingTopics, long now) {
+        BufferedRecord record = task.first;
+        record.failed(task.history.after(verdict));
+        StopReason reason = null;
+        if (verdict instanceof Verdict.Stop stop) {
+            reason = stop.reason();
+        } else if (verdict instanceof Verdict.GiveUp) {
+            throw new IllegalArgumentException(record + " needs a dead letter");
+        } else if (record.queue.ownership == Ownership.OWNED) {
+            if (verdict instanceof Verdict.Outage outage) {
+                reason = outages.failed(record, outage.cause(), existingTopics, now);
+                delay(task, outages.nextDelay(record), true, now);
+            } else if (verdict instanceof Verdict.TryAgain again) {
+                delay(task, delays.after(record.history().failedAttempts(), again.delay()), false, now);
+            }
+        }
+        end(task);
+        return reason;
+    }
+
+    private void delay(Task task, Duration delay, boolean outage, long now) {
+        task.first.queue.backlog.delay(task.first, outage);
+        retries.add(task, delay, outage, now);
+    }
+
+    void end(Task task) {
+        task.ended = true;
+        task.first.queue.backlog.ended(task);
+        scheduler.schedule(task.first.queue);
+    }
+
+    /** No record of a batch is blamed for a rejection, because any of them may have caused it. */
+    void rejected(BufferedRecord record, Throwable reason) {
+        if (record.batch == null) {
+            record.failed(record.history().withRejection(reason));
+        } else {
+            record.batch.forEach(BufferedRecord::batchFailed);
+        }
+        for (BufferedRecord each : record.batch()) {
+            memory.addOutputs(each.queue, -each.result.bytes());
+            each.result = Result.NONE;
+            each.batch = null;
+            each.queue.backlog.putBack(each);
+        }
+    }
+}

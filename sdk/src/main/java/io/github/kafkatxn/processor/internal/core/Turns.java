@@ -1,0 +1,163 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Decides which of the two producers of a lane sends which records, and when its transaction ends.
+ *
+ * <p>One producer sends while the other one commits the previous transaction. The other producer may send only when the
+ * brokers have acknowledged all outputs of the first one. Otherwise outputs with the same key could change their order.
+ * A transaction is committed only after the previous one. If a transaction is not committed, the next one is aborted
+ * too, and the records of both are sent again in order.
+ */
+final class Turns {
+    /** How often a producer asks for more records. A signal for each record would cost more than its transform. */
+    private static final long CHECK_INTERVAL = Duration.ofMillis(2).toNanos();
+
+    /** The minimum commit interval during a backlog. With fewer commits, the lane catches up sooner. */
+    private static final long BACKLOG_INTERVAL = Duration.ofMillis(50).toNanos();
+
+    private final List<PartitionQueue> partitions;
+    private final MemoryBudget memory;
+    private final Pace pace;
+    private final long interval;
+    private final TurnState[] producers = {TurnState.IDLE, TurnState.IDLE};
+    private int turn;
+    private int firstPartition;
+
+    /** No transaction begins before this time, because the last one has failed. */
+    private long notBefore = Times.AT_ONCE;
+
+    private long lastHandOver = Times.AT_ONCE;
+
+    Turns(List<PartitionQueue> partitions, MemoryBudget memory, Pace pace, Duration interval) {
+        this.partitions = partitions;
+        this.memory = memory;
+        this.pace = pace;
+        this.interval = interval.toNanos();
+    }
+
+    long turnAt(int producer) {
+        long needed = Times.NEVER;
+        if (producer == turn) {
+            for (PartitionQueue queue : partitions) {
+                needed = Math.min(needed, queue.needsTransactionAt());
+            }
+        }
+        return Math.max(notBefore, needed);
+    }
+
+    boolean waitsForRecords() {
+        return producers[turn] == TurnState.IDLE;
+    }
+
+    void take(int producer) {
+        move(producer, TurnState.FILLING);
+    }
+
+    SendStep next(TransactionContents transaction, boolean stopping, long now) {
+        if (transaction.complete || producers[transaction.producer] != TurnState.FILLING) {
+            return new SendStep.End();
+        }
+        int room = pace.room(transaction, now);
+        boolean urgent = stopping
+                || room <= 0
+                || memory.hasManyOutputs()
+                || partitions.stream().anyMatch(PartitionQueue::isUrgent);
+        long endAt = waitsForPrevious(transaction.producer)
+                ? Times.NEVER
+                : urgent ? now : lastHandOver + interval(transaction);
+        boolean oneByOne = pace.sendsOneByOne();
+        List<BufferedRecord> records = fill(transaction, Math.min(room, oneByOne ? 1 : Pace.RECORDS_AT_ONCE));
+        if (records.isEmpty()) {
+            return endAt <= now ? new SendStep.End() : new SendStep.Wait(Math.min(endAt, now + CHECK_INTERVAL));
+        }
+        // One by one, more records may be ready although the interval has passed.
+        transaction.complete = endAt <= now && (urgent || !oneByOne);
+        return new SendStep.Send(records, oneByOne);
+    }
+
+    private long interval(TransactionContents transaction) {
+        int size = transaction.records.size();
+        return size >= Pace.RECORDS_AT_ONCE && memory.records() > size
+                ? Math.max(interval, BACKLOG_INTERVAL)
+                : interval;
+    }
+
+    private List<BufferedRecord> fill(TransactionContents transaction, int limit) {
+        List<BufferedRecord> taken = new ArrayList<>();
+        int count = partitions.size();
+        int from = firstPartition;
+        for (int i = 0; i < count && taken.size() < limit; i++) {
+            int index = (from + i) % count;
+            int before = taken.size();
+            partitions.get(index).send(taken, limit);
+            if (taken.size() > before) {
+                transaction.last.put(partitions.get(index), taken.get(taken.size() - 1));
+                transaction.hasSuspects |= taken.get(before).number < partitions.get(index).suspectsBefore;
+                firstPartition = index + 1;
+            }
+        }
+        transaction.records.addAll(taken);
+        return taken;
+    }
+
+    boolean handOver(TransactionContents transaction, long now) {
+        if (producers[transaction.producer] == TurnState.MUST_ABORT) {
+            return false;
+        }
+        requirePreviousEnded(transaction.producer);
+        move(transaction.producer, TurnState.HANDED_OVER);
+        transaction.last.forEach((queue, record) -> transaction.offsets.put(queue, queue.offsetAfter(record)));
+        partitions.forEach(queue -> transaction.offsets.computeIfAbsent(queue, PartitionQueue::offsetWithoutRecord));
+        if (!transaction.records.isEmpty()) {
+            // A commit of positions alone must not delay the next record.
+            lastHandOver = now;
+        }
+        turn = 1 - turn;
+        return true;
+    }
+
+    void committed(TransactionContents transaction, long now) {
+        move(transaction.producer, TurnState.IDLE);
+        for (BufferedRecord record : transaction.records) {
+            record.queue.recordCommitted(record);
+            memory.addOutputs(record.queue, -record.result.bytes());
+        }
+        transaction.offsets.forEach(PartitionQueue::offsetCommitted);
+        pace.committed(transaction, now);
+    }
+
+    void notCommitted(int producer, long retryAt) {
+        requirePreviousEnded(producer);
+        move(producer, TurnState.IDLE);
+        // The other producer may have set a later time, because its transaction failed first.
+        notBefore = Math.max(notBefore, retryAt);
+        turn = 1 - producer;
+        if (producers[turn] == TurnState.IDLE) {
+            partitions.forEach(PartitionQueue::sendAgain);
+        } else {
+            mustAbort(turn);
+        }
+    }
+
+    void mustAbort(int producer) {
+        move(producer, TurnState.MUST_ABORT);
+    }
+
+    boolean waitsForPrevious(int producer) {
+        return producers[1 - producer] == TurnState.HANDED_OVER;
+    }
+
+    private void requirePreviousEnded(int producer) {
+        if (waitsForPrevious(producer)) {
+            throw new IllegalStateException("a transaction cannot end before the previous one");
+        }
+    }
+
+    private void move(int producer, TurnState next) {
+        producers[producer] = producers[producer].moveTo(next, "a producer");
+    }
+}

@@ -1,0 +1,23 @@
+/**
+ * The state of a lane, and every decision about it. This package has no thread, lock, clock, client or logger. A method
+ * takes an event and the time, changes the state, and returns what to do. Times are nanoseconds that never decrease.
+ *
+ * <p>All events enter through {@link io.github.kafkatxn.processor.internal.core.LaneCore}. To follow a record, read
+ * these of its methods in order:
+ *
+ * <ol>
+ *   <li>{@code polled} adds the record to its {@code PartitionQueue}. {@code MemoryBudget} decides whether the lane
+ *       fetches more.
+ *   <li>{@code nextTask} gives it to a worker. {@code Scheduler} chooses the partition, and {@code Backlog} the record.
+ *   <li>{@code transformed} stores its outputs. After an exception, {@code failed} applies the {@code Verdict} of
+ *       {@code FailureRules} instead.
+ *   <li>{@code takeTurn}, {@code begin} and {@code nextStep} give the outputs to a producer. {@code Turns} orders the
+ *       two producers, and {@code Pace} sizes their transactions.
+ *   <li>{@code handOver} fixes the offsets, and lets the other producer send.
+ *   <li>{@code committed} removes the record. After {@code notCommitted}, a producer sends the same outputs again.
+ * </ol>
+ */
+@NullMarked
+package io.github.kafkatxn.processor.internal.core;
+
+import org.jspecify.annotations.NullMarked;

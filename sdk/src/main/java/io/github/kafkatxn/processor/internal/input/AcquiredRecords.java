@@ -1,0 +1,184 @@
+package io.github.kafkatxn.processor.internal.input;
+
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.PartitionQueue;
+import io.github.kafkatxn.processor.internal.core.PartitionRules;
+import io.github.kafkatxn.processor.internal.core.Result;
+import io.github.kafkatxn.processor.internal.shell.DeadLetter;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+
+/** The records that a member of a share group has acquired, but neither acknowledged nor added to a transaction. */
+final class AcquiredRecords {
+
+    private static final Logger LOG = ProcessorLog.LOGGER;
+
+    private static final String REASONS =
+            " times, and no member has acknowledged it. The record may have crashed the members that received it,"
+                    + " or they were restarted, lost their connection, or could not renew its lock";
+
+    private record RecordId(TopicPartition partition, long offset) {
+        static RecordId of(ConsumerRecord<?, ?> record) {
+            return new RecordId(new TopicPartition(record.topic(), record.partition()), record.offset());
+        }
+    }
+
+    private final Map<RecordId, BufferedRecord> acquired = new LinkedHashMap<>();
+
+    /**
+     * Records with few deliveries left. They may have crashed other members, so this lane processes them one at a time.
+     */
+    private final ArrayDeque<BufferedRecord> deliveredOften = new ArrayDeque<>();
+
+    private final WarningLimiter warnings = new WarningLimiter();
+
+    private final LaneContext lane;
+    private final SharedCore core;
+    private final ShareMembership member;
+    private final PartitionRelease workers;
+
+    AcquiredRecords(LaneContext lane, SharedCore core, ShareMembership member, PartitionRelease workers) {
+        this.lane = lane;
+        this.core = core;
+        this.member = member;
+        this.workers = workers;
+    }
+
+    boolean isEmpty() {
+        return acquired.isEmpty();
+    }
+
+    List<BufferedRecord> all() {
+        return List.copyOf(acquired.values());
+    }
+
+    /** {@return false if this member no longer has this delivery of the record} */
+    boolean remove(BufferedRecord record) {
+        return acquired.remove(RecordId.of(record.input), record);
+    }
+
+    /** Adds a record again, after a renewal of its lock or an abort. */
+    void restore(BufferedRecord record) {
+        acquired.put(RecordId.of(record.input), record);
+    }
+
+    /**
+     * Buffers a new record, and adds it to {@code ready} unless the broker has delivered it often.
+     *
+     * <p>If one record crashes every member, the records acquired with it must not become dead letters. So the lane
+     * processes records with one or two deliveries left one at a time. With two left, it goes forwards and commits the
+     * records before the crashing one. With one left, it goes backwards and commits the records after it.
+     */
+    void admit(ConsumerRecord<byte[], byte[]> record, List<BufferedRecord> ready) {
+        RecordId id = RecordId.of(record);
+        BufferedRecord buffered =
+                new BufferedRecord(new PartitionQueue(id.partition(), null, PartitionRules.SHARED_RECORD), record);
+        core.tell(state -> state.assigned(buffered.queue));
+        acquired.put(id, buffered);
+        int deliveries = deliveries(record);
+        int left = lane.settings.maxDeliveries - deliveries;
+        if (left <= 0) {
+            Result letter = DeadLetter.create(
+                    lane, buffered, 0, new KafkaException("the record was delivered " + deliveries + REASONS));
+            core.tell(state -> state.polledDeadLetter(buffered, letter, lane.now()));
+        } else if (left > 2 || deliveries == 1 || !member.canRenew) {
+            ready.add(buffered);
+        } else if (left == 2) {
+            deliveredOften.addLast(buffered);
+        } else {
+            deliveredOften.addFirst(buffered);
+        }
+    }
+
+    /** Gives admitted records to the workers. */
+    void start(List<BufferedRecord> ready) {
+        long now = lane.now();
+        core.tell(state -> ready.forEach(record -> state.polled(record.queue, List.of(record), null, now)));
+    }
+
+    /** Starts one record with few deliveries left, if no other record is acquired. No transaction may be open. */
+    void startNextDeliveredOften() {
+        if (!deliveredOften.isEmpty() && acquired.size() == deliveredOften.size()) {
+            BufferedRecord next = deliveredOften.removeFirst();
+            if (!deliveredOften.isEmpty() && warnings.allows("delivered often", lane.now())) {
+                LOG.warn(
+                        "{}: the delivery count of {} is {}, so the lane processes this record and {} other records one at"
+                                + " a time. If a record reaches maxDeliveries={}, it becomes a dead letter. If restarts"
+                                + " have caused the deliveries, decrease max.poll.records",
+                        lane,
+                        next,
+                        deliveries(next.input),
+                        deliveredOften.size(),
+                        lane.settings.maxDeliveries);
+            }
+            start(List.of(next));
+        }
+    }
+
+    /**
+     * Releases records, so that the group delivers them again. The consumer cannot fetch other records before each
+     * record is acknowledged, even if its lock has expired.
+     */
+    void release(List<BufferedRecord> records) throws InterruptedException {
+        List<BufferedRecord> inFlight = records.stream()
+                .filter(record -> acquired.get(RecordId.of(record.input)) == record)
+                .toList();
+        drop(records);
+        if (!inFlight.isEmpty()) {
+            inFlight.forEach(record -> member.consumer().acknowledge(record.input, AcknowledgeType.RELEASE));
+            member.sendAcknowledgements(inFlight);
+        }
+    }
+
+    /** Removes records that this member has lost or will release. The group can deliver them again. */
+    void drop(Collection<BufferedRecord> records) throws InterruptedException {
+        List<BufferedRecord> unreported =
+                records.stream().filter(record -> !core.isLost(record.queue)).toList();
+        if (!unreported.isEmpty()) {
+            LOG.warn(
+                    "{}: this member no longer processes {} of its records, for example because their locks have expired or "
+                            + "will expire soon, or their commit is in doubt. The group can deliver them again",
+                    lane,
+                    unreported.size());
+            reportLastDeliveries(unreported);
+        }
+        if (!records.isEmpty()) {
+            records.forEach(this::remove);
+            deliveredOften.removeAll(records);
+            workers.release(records.stream().map(record -> record.queue).toList(), Duration.ZERO);
+        }
+    }
+
+    /** Logs the records that the broker may not deliver again. */
+    void reportLastDeliveries(Collection<BufferedRecord> released) {
+        List<BufferedRecord> last = released.stream()
+                .filter(record -> deliveries(record.input) >= lane.settings.maxDeliveries)
+                .toList();
+        if (!last.isEmpty()) {
+            LOG.error(
+                    "{}: this member no longer processes {}, so their dead letters may be missing."
+                            + " If the records have reached share.delivery.count.limit, the broker drops them. If their dead letters"
+                            + " do not appear, write the records to the input topic again. If other groups read that topic,"
+                            + " use a retry topic instead (see the guide failures.md)",
+                    lane,
+                    last);
+        }
+    }
+
+    static int deliveries(ConsumerRecord<?, ?> record) {
+        return record.deliveryCount().orElse((short) 1);
+    }
+}

@@ -1,0 +1,47 @@
+package io.github.kafkatxn.processor.internal.input;
+
+import io.github.kafkatxn.internal.client.Bootstrap;
+import io.github.kafkatxn.internal.client.ClientCreationException;
+import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.apache.kafka.common.KafkaException;
+
+/** Creates the consumers of a lane. */
+public final class ConsumerFactory {
+
+    private final LaneContext lane;
+    private final FailureBackoff backoff;
+    private final Object lockOfProcessor;
+
+    public ConsumerFactory(LaneContext lane, FailureBackoff backoff, Object lockOfProcessor) {
+        this.lane = lane;
+        this.backoff = backoff;
+        this.lockOfProcessor = lockOfProcessor;
+    }
+
+    /**
+     * Creates a consumer. After a failure, {@link FailureBackoff} decides whether to try again.
+     *
+     * @throws InterruptedException if the processor stops meanwhile
+     */
+    <T> T create(Map<String, ?> properties, Supplier<T> constructor) throws InterruptedException {
+        while (true) {
+            try {
+                synchronized (lockOfProcessor) {
+                    if (lane.isStopping()) {
+                        throw new InterruptedException("the processor stops");
+                    }
+                    return Bootstrap.create(properties, constructor);
+                }
+            } catch (KafkaException e) {
+                Throwable cause = ClientCreationException.from("consumer", e);
+                backoff.waitBeforeRetry(ErrorClassifier.classify(Operation.INIT, cause, Condition.NEW));
+            }
+        }
+    }
+}

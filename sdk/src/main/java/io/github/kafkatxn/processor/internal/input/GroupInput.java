@@ -1,0 +1,265 @@
+package io.github.kafkatxn.processor.internal.input;
+
+import io.github.kafkatxn.processor.StopReason.Kind;
+import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
+import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
+import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.FencingCounter;
+import io.github.kafkatxn.processor.internal.core.LaneCore;
+import io.github.kafkatxn.processor.internal.core.PartitionQueue;
+import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.shell.InputCommits;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.InvalidOffsetException;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.FencedInstanceIdException;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.UnreleasedInstanceIdException;
+import org.apache.kafka.common.errors.WakeupException;
+import org.apache.kafka.common.utils.Utils;
+import org.slf4j.Logger;
+
+/** Polls as a member of a consumer group, and replaces a consumer that has failed. */
+public final class GroupInput implements Input {
+
+    private static final Logger LOG = ProcessorLog.LOGGER;
+    private static final Duration POLL = Duration.ofMillis(100);
+
+    /** Applies while the lane waits for start offsets. */
+    private static final Duration SHORT_POLL = Duration.ofMillis(10);
+
+    /** The beginning of the message if a call of the consumer names a partition that it has lost. */
+    private static final String NOT_ASSIGNED = "No current assignment for partition";
+
+    private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
+
+    /**
+     * With the consumer protocol, the group removes a crashed member with the same group.instance.id within this time.
+     * The default of group.member.consumer().max.session.timeout.ms is 60 s.
+     */
+    private static final Duration LONGEST_SESSION = Duration.ofSeconds(90);
+
+    private final GroupMembership member;
+    private final GroupAssignment assignment;
+    private final GroupPositions positions;
+    private final GroupCommits commits;
+
+    private final FencingCounter fencings;
+    private final GroupLag lag;
+    private final IdlePositions idlePositions;
+    private long failingSince;
+
+    private final LaneContext lane;
+    private final SharedCore core;
+    private final FailureBackoff backoff;
+    private final RecreatedTopicDetector detector;
+
+    public GroupInput(
+            LaneContext lane,
+            SharedCore core,
+            FailureBackoff backoff,
+            AdminQueries cluster,
+            RecreatedTopicDetector detector,
+            ConsumerFactory consumers,
+            PartitionRelease workers) {
+        this.lane = lane;
+        this.core = core;
+        this.backoff = backoff;
+        this.detector = detector;
+        this.member = new GroupMembership(lane, consumers);
+        this.idlePositions = new IdlePositions(lane, core);
+        this.assignment = new GroupAssignment(lane, core, cluster, detector, member, idlePositions, workers);
+        this.positions = new GroupPositions(lane, core, cluster, detector, member, assignment);
+        this.commits = new GroupCommits(lane, core, cluster, detector, backoff, member::metadata);
+        this.fencings = new FencingCounter(lane.number);
+        this.lag = new GroupLag(lane, core, cluster, detector);
+    }
+
+    @Override
+    public void open() throws InterruptedException {
+        member.open(assignment);
+    }
+
+    @Override
+    public InputCommits commits() {
+        return commits;
+    }
+
+    @Override
+    public void poll() throws InterruptedException {
+        try {
+            long start = lane.now();
+            read(prepare());
+            lag.report(assignment.queues);
+            if (member.updateGroupMetadata()) {
+                if (failingSince != 0 && core.ask(LaneCore::isEmpty)) {
+                    backoff.succeeded();
+                } else if (!core.ask(LaneCore::mustCommit)) {
+                    backoff.idleSince(start);
+                }
+                failingSince = 0;
+            }
+        } catch (WakeupException e) {
+            LOG.debug("{}: woken up", lane);
+        } catch (InterruptException e) {
+            throw new InterruptedException();
+        } catch (KafkaException e) {
+            pollFailed(e);
+        } catch (IllegalStateException e) {
+            requireLostPartition(e);
+        }
+    }
+
+    /** Sets positions, and pauses and resumes partitions. Returns how long the consumer may then wait for records. */
+    private Duration prepare() throws InterruptedException {
+        try {
+            boolean searching = positions.update();
+            return pauseFullPartitions() ? Duration.ZERO : searching ? SHORT_POLL : POLL;
+        } catch (IllegalStateException e) {
+            requireLostPartition(e);
+            return SHORT_POLL;
+        }
+    }
+
+    /** The consumer removes lost partitions in the background, at any time between two calls of this thread. */
+    private void requireLostPartition(IllegalStateException e) {
+        if (!String.valueOf(e.getMessage()).startsWith(NOT_ASSIGNED)) {
+            throw e;
+        }
+        LOG.debug("{}: the next poll will report a lost partition", lane, e);
+    }
+
+    private void read(Duration timeout) {
+        try {
+            add(member.consumer().poll(timeout));
+            idlePositions.check(
+                    member.consumer(), assignment.queues.values().stream().filter(positions::isReadable));
+        } catch (InvalidOffsetException e) {
+            positions.resetPositions(e);
+        }
+    }
+
+    private void add(ConsumerRecords<byte[], byte[]> polled) {
+        Map<TopicPartition, OffsetAndMetadata> next = polled.nextOffsets();
+        Set<TopicPartition> partitions = new LinkedHashSet<>(polled.partitions());
+        partitions.addAll(next.keySet());
+        for (TopicPartition partition : partitions) {
+            PartitionQueue queue = assignment.queues.get(partition);
+            // The poll that assigns a partition can return records before the lane has paused it. Without the topic id
+            // their offsets may belong to a deleted topic, so the lane reads them again.
+            if (queue != null && positions.isReadable(queue)) {
+                List<BufferedRecord> records = polled.records(partition).stream()
+                        .map(record -> new BufferedRecord(queue, record))
+                        .toList();
+                core.tell(state -> state.polled(queue, records, next.get(partition), lane.now()));
+            }
+        }
+    }
+
+    /**
+     * Pauses partitions that have enough records in memory or are not readable yet, and resumes the others. Waits a
+     * short time while all partitions have enough. Returns whether they still have enough.
+     */
+    private boolean pauseFullPartitions() throws InterruptedException {
+        int count = assignment.queues.size();
+        core.awaitUntil(
+                lane.now() + POLL.toNanos(),
+                state -> count == 0 || state.fullPartitions(lane.now()).size() < count);
+        Set<PartitionQueue> fullQueues = core.ask(state -> state.fullPartitions(lane.now()));
+        Set<TopicPartition> full = new HashSet<>();
+        assignment.queues.forEach((partition, queue) -> {
+            if (!positions.isReadable(queue) || fullQueues.contains(queue)) {
+                full.add(partition);
+            }
+        });
+        Set<TopicPartition> paused = member.consumer().paused();
+        Set<TopicPartition> toPause = new HashSet<>(full);
+        toPause.removeAll(paused);
+        if (!toPause.isEmpty()) {
+            member.consumer().pause(toPause);
+        }
+        Set<TopicPartition> toResume = new HashSet<>(paused);
+        toResume.removeAll(full);
+        if (!toResume.isEmpty()) {
+            member.consumer().resume(toResume);
+        }
+        return !fullQueues.isEmpty() && fullQueues.size() == assignment.queues.size();
+    }
+
+    /** After most errors of the group, a consumer cannot continue, but a new consumer can. */
+    private void pollFailed(KafkaException e) throws InterruptedException {
+        TxnError error = ErrorClassifier.classify(Operation.POLL, e, Condition.USABLE);
+        long now = lane.now();
+        failingSince = failingSince == 0 ? now : failingSince;
+        boolean duplicate = e instanceof FencedInstanceIdException && fencings.isTooOften(now);
+        if (e instanceof UnreleasedInstanceIdException) {
+            Duration limit = LONGEST_SESSION.compareTo(lane.settings.giveUpAfter) < 0
+                    ? LONGEST_SESSION
+                    : lane.settings.giveUpAfter;
+            duplicate = now - failingSince > limit.toNanos();
+        }
+        if (duplicate) {
+            lane.stop(StopReasons.of(
+                    Kind.DUPLICATE_GROUP_INSTANCE_ID,
+                    "Another running member of the group " + lane.settings.groupId
+                            + " has the same group.instance.id="
+                            + lane.settings.consumerProperties(lane.number).get(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG)
+                            + ". Give each instance its own group.instance.id",
+                    e));
+            return;
+        }
+        boolean ofInstance = e instanceof FencedInstanceIdException || e instanceof UnreleasedInstanceIdException;
+        if (backoff.isMisconfigured(error) && !ofInstance) {
+            lane.stop(StopReasons.of(error));
+            return;
+        }
+        backoff.waitBeforeNewClient(error);
+        if (!(e instanceof RetriableException) && !lane.isStopping()) {
+            assignment.drop(List.copyOf(assignment.queues.keySet()));
+            // If the brokers refuse the login, close throws that exception again.
+            Utils.closeQuietly(() -> member.consumer().close(CloseOptions.timeout(SHORT_TIMEOUT)), "consumer");
+            ConsumerGroupMetadata last = member.metadata().orElse(null);
+            backoff.awaitAccess(e, last == null ? "" : last.memberId());
+            open();
+        }
+    }
+
+    @Override
+    public void serve(Duration timeout) throws InterruptedException {
+        // With the consumer protocol, the member epoch changes without a poll. Older brokers reject the previous one.
+        member.updateGroupMetadata();
+        core.awaitChange(timeout);
+    }
+
+    @Override
+    public void wakeup() {
+        member.consumer().wakeup();
+        detector.wakeup();
+    }
+
+    @Override
+    public void close(Duration timeout) {
+        assignment.beginClose();
+        member.consumer().close(CloseOptions.timeout(timeout));
+    }
+}

@@ -1,0 +1,273 @@
+package io.github.kafkatxn.processor.internal.input;
+
+import io.github.kafkatxn.internal.client.AcknowledgementErrors;
+import io.github.kafkatxn.processor.Guarantee;
+import io.github.kafkatxn.processor.internal.cluster.ClusterCheck;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.TransactionContents;
+import io.github.kafkatxn.processor.internal.shell.InputCommits;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import io.github.kafkatxn.producer.Transaction;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.share.ShareAcknowledgements;
+import io.github.kafkatxn.share.ShareGroupMetadata;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Predicate;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InvalidRecordStateException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Makes the acknowledgements part of the transactions (KIP-1289), or sends them after each commit. The commit threads
+ * use it. They reach the consumer and its records only through {@link ConsumerRequests}.
+ */
+final class ShareCommits implements InputCommits {
+
+    private static final Logger LOG = ProcessorLog.LOGGER;
+
+    /** An abort returns before its markers are written. A broker refuses to renew the locks until it has the marker. */
+    private static final Duration MARKER_DELAY = Duration.ofMillis(500);
+
+    /** The acknowledgements in a transaction, and when the locks of their records were last acquired or renewed. */
+    private record Pending(ShareAcknowledgements acknowledgements, long lockedSince) {}
+
+    /** With at-least-once: the records whose outputs are committed, and which this member must acknowledge. */
+    private final LinkedBlockingQueue<BufferedRecord> unacknowledged = new LinkedBlockingQueue<>();
+
+    private final Runnable acknowledgeRequest = this::acknowledgeCommitted;
+    private final Map<TransactionContents, Pending> inTransaction = new ConcurrentHashMap<>();
+
+    private final LaneContext lane;
+    private final SharedCore core;
+    private final ClusterCheck check;
+    private final ShareMembership member;
+    private final AcquiredRecords acquired;
+    private final LockRenewal locks;
+    private final ConsumerRequests requests;
+
+    ShareCommits(
+            LaneContext lane,
+            SharedCore core,
+            ClusterCheck check,
+            ShareMembership member,
+            AcquiredRecords acquired,
+            LockRenewal locks,
+            ConsumerRequests requests) {
+        this.lane = lane;
+        this.core = core;
+        this.check = check;
+        this.member = member;
+        this.acquired = acquired;
+        this.locks = locks;
+        this.requests = requests;
+    }
+
+    /** {@return whether a transaction has acknowledgements, and has neither committed nor returned them} */
+    boolean hasPendingAcknowledgements() {
+        return !inTransaction.isEmpty();
+    }
+
+    @Override
+    public @Nullable TxnError addToTransaction(Transaction<?, ?> transaction, TransactionContents batch)
+            throws InterruptedException {
+        if (check.guarantee().orElseThrow() == Guarantee.AT_LEAST_ONCE) {
+            return !core.mayCommit(batch)
+                    ? ErrorClassifier.classify(Operation.COMMIT, lockLost(), Condition.USABLE)
+                    : null;
+        }
+        try {
+            ShareGroupMetadata metadata = requests.runOnLaneThread(() -> acknowledgeInTransaction(batch));
+            return transaction
+                    .sendShareAcknowledgementsToTransaction(
+                            Objects.requireNonNull(inTransaction.get(batch)).acknowledgements(), metadata)
+                    .error()
+                    .orElse(null);
+        } catch (ExecutionException e) {
+            return ShareMembership.error(Objects.requireNonNull(e.getCause()));
+        }
+    }
+
+    private ShareGroupMetadata acknowledgeInTransaction(TransactionContents batch) {
+        if (!core.mayCommit(batch)) {
+            throw lockLost();
+        }
+        for (BufferedRecord record : batch.records()) {
+            member.consumer().acknowledge(record.input, typeOf(record));
+            acquired.remove(record);
+        }
+        inTransaction.put(
+                batch,
+                new Pending(member.consumer().acknowledgementsForTransaction().orElseThrow(), locks.lockedSince));
+        return member.consumer().shareGroupMetadata().orElseThrow();
+    }
+
+    private static InvalidRecordStateException lockLost() {
+        return new InvalidRecordStateException("the lock of a record has expired or could not be renewed");
+    }
+
+    @Override
+    public void committed(TransactionContents batch) {
+        inTransaction.remove(batch);
+        if (check.guarantee().orElseThrow() == Guarantee.AT_LEAST_ONCE) {
+            unacknowledged.addAll(batch.records());
+            // The queue needs this request only once. Each further one could wait for a broker, and delay the next
+            // renewal.
+            requests.addOnce(acknowledgeRequest);
+            if (requests.isClosed()) {
+                List<BufferedRecord> late = new ArrayList<>();
+                unacknowledged.drainTo(late);
+                possibleDuplicates(
+                        late,
+                        ShareMembership.error(
+                                new TimeoutException("the lane stopped before it could acknowledge the records")));
+            }
+        }
+        core.tell(state -> state.remove(batch.partitions()));
+    }
+
+    /** Acknowledges the records of all committed transactions together, because a broker may be slow to respond. */
+    private void acknowledgeCommitted() {
+        List<BufferedRecord> records = new ArrayList<>();
+        if (unacknowledged.drainTo(records) == 0) {
+            return;
+        }
+        List<BufferedRecord> lost = new ArrayList<>();
+        List<BufferedRecord> locked = new ArrayList<>();
+        records.forEach(record -> (acquired.remove(record) ? locked : lost).add(record));
+        if (!lost.isEmpty()) {
+            possibleDuplicates(
+                    lost,
+                    ShareMembership.error(new InvalidRecordStateException(
+                            "this member lost the lock before it acknowledged the record")));
+        }
+        if (member.hasLeft) {
+            return;
+        }
+        try {
+            locked.forEach(record -> member.consumer().acknowledge(record.input, typeOf(record)));
+            TxnError error = member.sendAcknowledgements(locked).orElse(null);
+            if (error != null) {
+                possibleDuplicates(locked, error);
+            }
+            // During a stop, close() releases the other records.
+            if (error != null && !lane.isStopping()) {
+                // The broker has probably released all records of these partitions. Each further commit would
+                // duplicate outputs. A release increases the delivery count, so the lane still processes records that
+                // are close to maxDeliveries.
+                acquired.release(acquired.all().stream()
+                        .filter(record -> !core.ask(state -> state.hasOutputs(record))
+                                && error.partitions().containsKey(record.queue.partition))
+                        .filter(record -> lane.settings.maxDeliveries - AcquiredRecords.deliveries(record.input) > 3)
+                        .toList());
+            }
+        } catch (KafkaException e) {
+            possibleDuplicates(locked, ShareMembership.error(e));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void possibleDuplicates(List<BufferedRecord> records, TxnError error) {
+        if (records.isEmpty()) {
+            return;
+        }
+        LOG.warn(
+                "{}: the outputs of {} of its records may exist twice. The first record is {}. Reason: {}",
+                lane,
+                records.size(),
+                records.get(0),
+                error.cause().toString());
+        lane.notifyListeners(listener -> listener.onPossibleDuplicates(lane.number, records.size(), error));
+    }
+
+    /** Takes the records back from the aborted transaction. Releases those whose locks have expired. */
+    @Override
+    public void notCommitted(TransactionContents batch, TxnError error) throws InterruptedException {
+        if (error.inDoubt() && check.guarantee().orElseThrow() == Guarantee.AT_LEAST_ONCE) {
+            possibleDuplicates(batch.records(), error);
+        }
+        Pending pending = inTransaction.get(batch);
+        if (pending != null && lane.now() - pending.lockedSince() > locks.renewalNanos() - MARKER_DELAY.toNanos()) {
+            lane.stop.pause(MARKER_DELAY);
+        }
+        takeBack(batch, record -> isLost(record, error));
+    }
+
+    /** Takes the records back from a transaction that has ended, and releases those that match the predicate. */
+    private void takeBack(TransactionContents batch, Predicate<BufferedRecord> released) throws InterruptedException {
+        if (!inTransaction.containsKey(batch) && batch.records().stream().noneMatch(released)) {
+            return;
+        }
+        try {
+            requests.runOnLaneThread(() -> {
+                Pending pending = inTransaction.remove(batch);
+                if (pending != null) {
+                    returnToConsumer(pending.acknowledgements());
+                    // Polls and renewals during the transaction have not renewed these locks.
+                    locks.lockedSince = Math.min(locks.lockedSince, pending.lockedSince());
+                    batch.records().forEach(acquired::restore);
+                }
+                acquired.release(batch.records().stream().filter(released).toList());
+                return true;
+            });
+        } catch (ExecutionException e) {
+            LOG.warn(
+                    "{}: could not release {} of its records. If they were not committed, the group delivers them again at the latest when their locks expire. Reason: {}",
+                    lane,
+                    batch.records().size(),
+                    String.valueOf(e.getCause()));
+            acquired.reportLastDeliveries(batch.records());
+            core.tell(state -> state.remove(batch.partitions()));
+        }
+    }
+
+    private void returnToConsumer(ShareAcknowledgements acknowledgements) {
+        try {
+            member.consumer().takeBack(acknowledgements);
+        } catch (IllegalArgumentException e) {
+            throw new KafkaException("the lane has replaced its consumer meanwhile", e);
+        } catch (IllegalStateException e) {
+            throw new KafkaException("the lane has received some of the records again meanwhile", e);
+        }
+    }
+
+    private static boolean isLost(BufferedRecord record, TxnError error) {
+        Throwable cause = error.partitions().isEmpty()
+                ? error.cause()
+                : error.partitions().get(record.queue.partition);
+        return cause != null && AcknowledgementErrors.isLockLost(cause);
+    }
+
+    /**
+     * With exactly-once, only the group knows whether the transaction was committed. So this lane releases the records,
+     * and the group delivers them again if it was not. With at-least-once, the group cannot know it, and a release
+     * would only use up deliveries. So the lane keeps the records, and sends their outputs again.
+     */
+    @Override
+    public Optional<Boolean> wasCommitted(TransactionContents batch) throws InterruptedException {
+        if (check.guarantee().orElseThrow() == Guarantee.EXACTLY_ONCE) {
+            takeBack(batch, record -> true);
+        }
+        return Optional.of(false);
+    }
+
+    private static AcknowledgeType typeOf(BufferedRecord record) {
+        return record.result().deadLetter() == null ? AcknowledgeType.ACCEPT : AcknowledgeType.REJECT;
+    }
+}

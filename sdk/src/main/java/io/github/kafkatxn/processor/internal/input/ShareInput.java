@@ -1,0 +1,212 @@
+package io.github.kafkatxn.processor.internal.input;
+
+import io.github.kafkatxn.processor.internal.cluster.ClusterCheck;
+import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.LaneCore;
+import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.shell.InputCommits;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.share.ShareGroupMetadata;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.WakeupException;
+import org.slf4j.Logger;
+
+/**
+ * Polls as a member of a share group, and replaces a consumer that has failed.
+ *
+ * <p>The consumer must acknowledge all acquired records before it can fetch others. While transforms run, the thread of
+ * the lane therefore only renews locks, and serves the commit threads.
+ */
+public final class ShareInput implements Input {
+
+    private static final Logger LOG = ProcessorLog.LOGGER;
+    private static final Duration POLL = Duration.ofMillis(100);
+
+    private final ShareMembership member;
+    private final AcquiredRecords acquired;
+    private final LockRenewal locks;
+    private final ShareCommits commits;
+    private final ConsumerRequests requests = new ConsumerRequests();
+
+    private final WarningLimiter warnings = new WarningLimiter();
+    private boolean failing;
+    private long lastFetch;
+
+    private final LaneContext lane;
+    private final SharedCore core;
+    private final FailureBackoff backoff;
+    private final ClusterCheck check;
+
+    public ShareInput(
+            LaneContext lane,
+            SharedCore core,
+            FailureBackoff backoff,
+            ClusterCheck check,
+            ConsumerFactory consumers,
+            PartitionRelease workers) {
+        this.lane = lane;
+        this.core = core;
+        this.backoff = backoff;
+        this.check = check;
+        this.member = new ShareMembership(lane, consumers);
+        this.acquired = new AcquiredRecords(lane, core, member, workers);
+        this.locks = new LockRenewal(lane, core, member, acquired);
+        this.commits = new ShareCommits(lane, core, check, member, acquired, locks, requests);
+        this.lastFetch = lane.now();
+    }
+
+    @Override
+    public void open() throws InterruptedException {
+        member.open();
+    }
+
+    @Override
+    public InputCommits commits() {
+        return commits;
+    }
+
+    @Override
+    public void poll() throws InterruptedException {
+        long start = lane.now();
+        fetchOrServe();
+        if (!core.ask(LaneCore::mustCommit)) {
+            backoff.idleSince(start);
+        }
+    }
+
+    private void fetchOrServe() throws InterruptedException {
+        // If a transaction contains all records, the thread that commits it may still send requests.
+        if (!acquired.isEmpty() || !requests.isEmpty()) {
+            serve(POLL);
+            return;
+        }
+        try {
+            if (core.ask(LaneCore::isPaused)) {
+                leaveGroupAfterLastCommit();
+                serve(POLL);
+                return;
+            }
+            // The acquire mode is known only now, because the lane checks the cluster after it has created its clients.
+            boolean canLimit = check.canLimitAcquiredRecords();
+            if (member.hasLeft || member.limitsRecords != canLimit) {
+                member.limitsRecords = canLimit;
+                member.closeConsumer();
+                open();
+            }
+            long start = lane.now();
+            boolean idle = core.ask(LaneCore::isEmpty);
+            ConsumerRecords<byte[], byte[]> polled = member.consumer().poll(POLL);
+            if (failing && idle && member.hasJoined()) {
+                failing = false;
+                backoff.succeeded();
+            }
+            List<BufferedRecord> records = new ArrayList<>();
+            for (ConsumerRecord<byte[], byte[]> record : polled) {
+                acquired.admit(record, records);
+            }
+            locks.lockedSince = start;
+            member.updateLockDuration();
+            // The consumer sometimes acquires records in advance, right after the previous poll.
+            // A renewal shows whether their locks have expired since then.
+            if (member.limitsRecords && !acquired.isEmpty() && start - lastFetch > locks.renewalNanos()) {
+                renewLocks();
+            }
+            lastFetch = start;
+            acquired.start(records);
+        } catch (WakeupException e) {
+            LOG.debug("{}: woken up", lane);
+        } catch (InterruptException e) {
+            throw new InterruptedException();
+        } catch (KafkaException e) {
+            pollFailed(e);
+        }
+    }
+
+    /** The group would keep partitions for a member that does not poll. */
+    private void leaveGroupAfterLastCommit() {
+        if (!member.hasLeft && core.ask(LaneCore::isEmpty)) {
+            if (check.startsAtLatest()) {
+                LOG.warn(
+                        "{}: leaving the share group for a pause. Without other members, the group can skip records that arrive"
+                                + " meanwhile, because of share.auto.offset.reset=latest. Set it to earliest (see the guide share-groups.md)",
+                        lane);
+            }
+            member.leave();
+        }
+    }
+
+    @Override
+    public void serve(Duration timeout) throws InterruptedException {
+        if (locks.isDue()) {
+            renewLocks();
+        }
+        requests.serve(timeout);
+        if (!commits.hasPendingAcknowledgements()) {
+            acquired.startNextDeliveredOften();
+        }
+    }
+
+    private void renewLocks() throws InterruptedException {
+        KafkaException failure = locks.renew();
+        if (failure != null) {
+            // The consumer throws a fatal error only once, and returns no records afterwards.
+            pollFailed(failure);
+        }
+    }
+
+    private void pollFailed(KafkaException e) throws InterruptedException {
+        TxnError error = ErrorClassifier.classify(Operation.POLL, e, Condition.USABLE);
+        if (backoff.isMisconfigured(error)) {
+            lane.stop(StopReasons.of(error));
+            return;
+        }
+        failing = true;
+        backoff.waitBeforeNewClient(error);
+        if (!(e instanceof RetriableException) && !lane.isStopping()) {
+            acquired.drop(acquired.all());
+            if (warnings.allows("replacing the consumer", lane.now())) {
+                LOG.warn(
+                        "{}: replacing the consumer after a failed poll. If the old consumer cannot leave the group, some"
+                                + " records may not be delivered until the session of that consumer ends (45 s by default)",
+                        lane);
+            }
+            String memberId = member.hasLeft
+                    ? ""
+                    : member.consumer().shareGroupMetadata().fold(ShareGroupMetadata::memberId, unknown -> "");
+            member.closeConsumer();
+            backoff.awaitAccess(e, memberId);
+            open();
+        }
+    }
+
+    @Override
+    public void wakeup() {
+        member.wakeup();
+    }
+
+    /** Releases the records that are still acquired. */
+    @Override
+    public void close(Duration timeout) {
+        try {
+            requests.close();
+        } finally {
+            acquired.reportLastDeliveries(acquired.all());
+            member.consumer().close(timeout);
+        }
+    }
+}

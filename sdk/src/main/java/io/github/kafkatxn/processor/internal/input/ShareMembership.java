@@ -1,0 +1,155 @@
+package io.github.kafkatxn.processor.internal.input;
+
+import io.github.kafkatxn.internal.client.Timeouts;
+import io.github.kafkatxn.internal.error.ErrorBuilder;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.share.TransactionalShareConsumer;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.WakeupException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/** The current share consumer of a lane, what its brokers can do, and its acknowledgements outside of transactions. */
+final class ShareMembership {
+
+    private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+    private static final int DEFAULT_LOCK_MILLIS = 30_000;
+
+    /** The consumer is closed because of a pause. */
+    boolean hasLeft;
+
+    /** The consumer acquires at most {@code max.poll.records} records, from one broker at a time. */
+    boolean limitsRecords;
+
+    boolean canRenew = true;
+
+    /** The duration of an acquisition lock. The commit threads read it too. */
+    volatile long lockNanos = TimeUnit.MILLISECONDS.toNanos(DEFAULT_LOCK_MILLIS);
+
+    private volatile @Nullable TransactionalShareConsumer<byte[], byte[]> consumer;
+
+    /** Completes with true when {@code commitSync} ends, or with false when a stop must end that call. */
+    private volatile CompletableFuture<Boolean> acknowledgementWait = CompletableFuture.completedFuture(true);
+
+    private final long requestTimeoutNanos;
+
+    private final LaneContext lane;
+    private final ConsumerFactory consumers;
+
+    ShareMembership(LaneContext lane, ConsumerFactory consumers) {
+        this.lane = lane;
+        this.consumers = consumers;
+        this.requestTimeoutNanos = TimeUnit.MILLISECONDS.toNanos(Timeouts.millis(
+                lane.settings.consumerProperties(lane.number), ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG));
+    }
+
+    void open() throws InterruptedException {
+        Map<String, Object> properties = lane.settings.consumerProperties(lane.number);
+        // Without record_limit, the consumer acquires records of several brokers at once. It returns some of them only
+        // after the others are processed, when their locks may have expired.
+        if (limitsRecords) {
+            properties.put(ConsumerConfig.SHARE_ACQUIRE_MODE_CONFIG, "record_limit");
+        }
+        TransactionalShareConsumer<byte[], byte[]> opened = consumers.create(
+                properties,
+                () -> TransactionalShareConsumer.create(
+                        properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+        lane.clientCreated(String.valueOf(properties.get(ConsumerConfig.CLIENT_ID_CONFIG)), opened::metrics);
+        opened.subscribe(lane.settings.routes.keySet());
+        consumer = opened;
+        hasLeft = false;
+    }
+
+    TransactionalShareConsumer<byte[], byte[]> consumer() {
+        return Objects.requireNonNull(consumer);
+    }
+
+    void updateLockDuration() {
+        lockNanos = TimeUnit.MILLISECONDS.toNanos(
+                consumer().acquisitionLockTimeoutMs().orElse(DEFAULT_LOCK_MILLIS));
+    }
+
+    void leave() {
+        hasLeft = true;
+        consumer().close(CALL_TIMEOUT);
+    }
+
+    /** If the brokers refuse the login, {@code close} throws that exception after it has closed the consumer. */
+    void closeConsumer() {
+        Utils.closeQuietly(() -> consumer().close(SHORT_TIMEOUT), "consumer");
+    }
+
+    /** A poll of a new consumer can end without an error before the group has answered. */
+    boolean hasJoined() {
+        return consumer().shareGroupMetadata().fold(member -> member.memberEpoch() > 0, unknown -> true);
+    }
+
+    /** Sends the acknowledgements of these records outside of transactions. */
+    Optional<TxnError> sendAcknowledgements(Collection<BufferedRecord> records) {
+        Map<TopicPartition, Throwable> refused = new HashMap<>();
+        acknowledgementWait = new CompletableFuture<>();
+        if (lane.isStopping()) {
+            wakeup();
+        }
+        try {
+            consumer()
+                    .commitSync(acknowledgementTimeout())
+                    .forEach(
+                            (partition, error) -> error.ifPresent(why -> refused.put(partition.topicPartition(), why)));
+        } catch (TimeoutException e) {
+            // The consumer either throws a timeout, or returns it for each partition.
+            records.forEach(record -> refused.put(record.queue.partition, e));
+        } catch (WakeupException e) {
+            Throwable why = new TimeoutException("the lane stopped before a broker responded to the acknowledgements");
+            records.forEach(record -> refused.put(record.queue.partition, why));
+        } finally {
+            acknowledgementWait.obtrudeValue(true);
+        }
+        return refused.values().stream()
+                .findFirst()
+                .map(first ->
+                        ErrorBuilder.from(error(first)).partitions(refused).build());
+    }
+
+    /**
+     * {@return how long the lane waits for the response to acknowledgements} That is the request timeout, but at most
+     * the lock duration, and at least 10 s. With a shorter wait, the lane would drop records whose locks the broker has
+     * renewed.
+     */
+    private Duration acknowledgementTimeout() {
+        return Duration.ofNanos(Math.max(CALL_TIMEOUT.toNanos(), Math.min(requestTimeoutNanos, lockNanos)));
+    }
+
+    static TxnError error(Throwable cause) {
+        return ErrorClassifier.classify(Operation.SEND_SHARE_ACKNOWLEDGEMENTS, cause, Condition.USABLE);
+    }
+
+    /** Ends a call of {@code commitSync} after half of the remaining shutdown timeout. Any thread may call this. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The wakeup cannot fail.
+    void wakeup() {
+        acknowledgementWait
+                .completeOnTimeout(false, lane.stop.remaining().toMillis() / 2, TimeUnit.MILLISECONDS)
+                .thenAccept(ended -> {
+                    if (!ended) {
+                        consumer().wakeup();
+                    }
+                });
+    }
+}

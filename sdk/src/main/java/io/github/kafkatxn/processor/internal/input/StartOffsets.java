@@ -1,0 +1,203 @@
+package io.github.kafkatxn.processor.internal.input;
+
+import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
+import io.github.kafkatxn.processor.internal.core.PartitionQueue;
+import io.github.kafkatxn.processor.internal.settings.OffsetReset;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ObjLongConsumer;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Finds the offsets at which a lane starts to read partitions without a valid position, and reports them. It never
+ * waits for a response, so a partition without a leader does not delay the others. Only the thread of the lane uses it.
+ */
+final class StartOffsets {
+    private static final Logger LOG = ProcessorLog.LOGGER;
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+
+    /** Why a partition has no valid position. */
+    enum Reason {
+        NO_OFFSET,
+        OUT_OF_RANGE,
+        /** The topic was deleted and created again, and the group has no offset for the new topic. */
+        RECREATED
+    }
+
+    /**
+     * The search for one partition.
+     *
+     * @param before the position that is no longer valid, or -1
+     * @param offset null if the lane has not sent a request yet, or the last request has failed
+     */
+    private record Search(
+            Reason reason, long before, @Nullable CompletableFuture<Long> offset) {}
+
+    private final Map<PartitionQueue, Search> searches = new HashMap<>();
+    private final WarningLimiter warnings = new WarningLimiter();
+    private long noRequestBefore;
+
+    private final LaneContext lane;
+    private final SharedCore core;
+    private final AdminQueries cluster;
+
+    StartOffsets(LaneContext lane, SharedCore core, AdminQueries cluster) {
+        this.lane = lane;
+        this.core = core;
+        this.cluster = cluster;
+    }
+
+    /** Adds a partition. The next call of {@link #poll} sends the request. */
+    void search(PartitionQueue queue, Reason reason, long before) {
+        searches.put(queue, new Search(reason, before, null));
+    }
+
+    /** Adds a partition whose log was truncated to a known offset. */
+    void truncated(PartitionQueue queue, long before, long offset) {
+        searches.put(queue, new Search(Reason.OUT_OF_RANGE, before, CompletableFuture.completedFuture(offset)));
+    }
+
+    boolean isSearching() {
+        return !searches.isEmpty();
+    }
+
+    boolean isSearching(PartitionQueue queue) {
+        return searches.containsKey(queue);
+    }
+
+    /**
+     * Passes each offset that the brokers have returned to {@code start}, and asks for the missing ones.
+     *
+     * @throws KafkaException if {@code auto.offset.reset=none}, or if the credentials or permissions are wrong
+     */
+    void poll(ObjLongConsumer<PartitionQueue> start) {
+        if (searches.isEmpty()) {
+            return;
+        }
+        searches.keySet().removeIf(core::isLost);
+        Map<PartitionQueue, Throwable> failures = new HashMap<>();
+        Map.copyOf(searches).forEach((queue, search) -> {
+            try {
+                if (search.offset != null && search.offset.isDone()) {
+                    long offset = search.offset.join();
+                    start.accept(queue, offset);
+                    searches.remove(queue);
+                    report(queue.partition, search, offset);
+                }
+            } catch (CompletionException e) {
+                failures.put(queue, e.getCause());
+                search(queue, search.reason, search.before);
+            }
+        });
+        failures.values().stream().findAny().ifPresent(cause -> failed(failures.keySet(), cause));
+        if (lane.now() - noRequestBefore >= 0) {
+            request(lane.settings.offsetReset, false);
+            request(OffsetReset.EARLIEST, true);
+        }
+    }
+
+    private void failed(Collection<PartitionQueue> queues, Throwable cause) {
+        if (cause instanceof AuthenticationException || cause instanceof AuthorizationException) {
+            throw (KafkaException) cause;
+        }
+        if (warnings.allows(cause.getClass(), lane.now())) {
+            LOG.warn(
+                    "{}: could not fetch the start offsets of {}; trying again. The other partitions continue. Reason: {}",
+                    lane,
+                    queues,
+                    cause.toString());
+        }
+        noRequestBefore = lane.now() + RETRY_INTERVAL.toNanos();
+    }
+
+    private void request(OffsetReset policy, boolean recreated) {
+        Map<TopicPartition, PartitionQueue> queues = new HashMap<>();
+        searches.forEach((queue, search) -> {
+            if (search.offset == null && (search.reason == Reason.RECREATED) == recreated) {
+                queues.put(queue.partition, queue);
+            }
+        });
+        if (!queues.isEmpty()) {
+            offsets(policy, queues.keySet())
+                    .forEach((partition, offset) -> searches.computeIfPresent(
+                            queues.get(partition),
+                            (queue, search) -> new Search(search.reason, search.before, offset)));
+        }
+    }
+
+    private void report(TopicPartition partition, Search search, long offset) {
+        if (search.reason == Reason.NO_OFFSET) {
+            LOG.info("{}: {} has no committed offset, starting at {}", lane, partition, offset);
+            return;
+        }
+        if (search.reason == Reason.RECREATED) {
+            LOG.warn(
+                    "{}: the topic {} was deleted and created again; reading {} from offset {}",
+                    lane,
+                    partition.topic(),
+                    partition,
+                    offset);
+        } else if (offset < search.before) {
+            LOG.warn(
+                    "{}: offset {} of {} no longer exists; continuing at offset {}. Records may be skipped or"
+                            + " processed again. Check for a reset of the offsets, or for an unclean leader election",
+                    lane,
+                    search.before,
+                    partition,
+                    offset);
+        } else {
+            LOG.warn(
+                    "{}: offset {} of {} no longer exists; continuing at offset {}. Records may be "
+                            + "missing. If retention has deleted them, increase retention.ms or retention.bytes of the topic."
+                            + " Unless auto.offset.reset is earliest, the processor also skips records that still exist",
+                    lane,
+                    search.before,
+                    partition,
+                    offset);
+        }
+        lane.notifyListeners(listener -> listener.onPositionReset(lane.number, partition, search.before, offset));
+    }
+
+    /** {@return where to start to read these partitions} Does not wait for the responses. */
+    private Map<TopicPartition, CompletableFuture<Long>> offsets(
+            OffsetReset reset, Collection<TopicPartition> partitions) {
+        if (reset.policy.equals("none")) {
+            throw new ConfigException("auto.offset.reset=none, and the partitions " + partitions
+                    + " have no valid committed offset. Set the offsets with kafka-consumer-groups.sh --reset-offsets");
+        }
+        Map<TopicPartition, CompletableFuture<Long>> offsets = cluster.offsetsOfLeaders(
+                partitions,
+                reset.policy.equals("earliest") ? OffsetSpec.earliest() : OffsetSpec.latest(),
+                IsolationLevel.READ_COMMITTED,
+                topic -> {});
+        if (reset.isByDuration()) {
+            OffsetSpec time = OffsetSpec.forTimestamp(
+                    Math.max(0, lane.clock.epochMillis() - TimeUnit.MILLISECONDS.convert(reset.age())));
+            // Fetch the end offset before the offset for the timestamp. Otherwise the lane would skip a record that
+            // arrives between the two requests.
+            offsets.replaceAll((partition, end) ->
+                    end.thenCompose(last -> cluster.offsets(Set.of(partition), time, IsolationLevel.READ_COMMITTED)
+                            .getOrDefault(partition, end)
+                            .thenApply(found -> found < 0 ? last : found)));
+        }
+        return offsets;
+    }
+}

@@ -1,0 +1,20 @@
+/**
+ * The engine of the processors. It is not part of the API. {@code Lane} creates the parts of one member of the group,
+ * and starts and stops their threads. To follow a record from its poll to its commit, read the package {@code core}.
+ *
+ * <table>
+ *   <caption>The threads of a lane</caption>
+ *   <tr><th>thread<th>package<th>owns
+ *   <tr><td>lane<td>{@code input}<td>the consumer, its assignment or acquired records, and the watchdog
+ *   <tr><td>workers<td>{@code transform}<td>serdes, the records of one task, and its database transaction
+ *   <tr><td>two commit threads<td>{@code commit}<td>one producer each, and the records of its transaction
+ *   <tr><td>cleaner<td>{@code transform}<td>the deletion of committed outputs from the database
+ * </table>
+ *
+ * <p>These three packages do not use each other. They share {@code core} through the lock in {@code shell}, ask the
+ * brokers through {@code cluster}, and read {@code settings}.
+ */
+@NullMarked
+package io.github.kafkatxn.processor.internal;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,167 @@
+package io.github.kafkatxn.processor.internal.settings;
+
+import io.github.kafkatxn.internal.client.ConfigVariables;
+import io.github.kafkatxn.internal.client.PropertyChecks;
+import io.github.kafkatxn.internal.client.Timeouts;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+
+/** Completes and checks the properties of the consumers. */
+final class ConsumerSetup {
+
+    /** Properties of consumers that are configured for the whole share group on the broker. */
+    private static final Map<String, String> SHARE_GROUP_CONFIGS = Map.of(
+            ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "share.auto.offset.reset",
+            ConsumerConfig.ISOLATION_LEVEL_CONFIG, "share.isolation.level",
+            ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, "share.session.timeout.ms",
+            ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, "share.heartbeat.interval.ms");
+
+    private static final List<String> NOT_FOR_SHARE_CONSUMERS = List.of(
+            ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
+            ConsumerConfig.GROUP_INSTANCE_ID_CONFIG,
+            ConsumerConfig.GROUP_PROTOCOL_CONFIG,
+            ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG,
+            ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG,
+            ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG);
+
+    final Map<String, Object> properties;
+    final OffsetReset offsetReset;
+    final Duration maxPollInterval;
+
+    ConsumerSetup(Options options) {
+        Map<String, Object> consumer = withDefaults(options);
+        PropertyChecks.checkServers(consumer);
+        PropertyChecks.checkConnections(consumer);
+        PropertyChecks.checkClientId(consumer);
+        PropertyChecks.warnOfMisspeltNames(consumer);
+        Object reset = consumer.remove(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG);
+        Map<String, Object> parsed = parse(consumer);
+        this.properties = Map.copyOf(consumer);
+        this.offsetReset =
+                new OffsetReset(reset == null ? "earliest" : reset.toString().trim());
+        this.maxPollInterval = Duration.ofMillis(Checks.number(parsed, ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG));
+        Checks.require(
+                maxPollInterval.toMillis() >= 1_000,
+                "max.poll.interval.ms=" + maxPollInterval.toMillis() + " must be at least 1000");
+        checkLimits(options, parsed);
+    }
+
+    private static void checkLimits(Options options, Map<String, Object> parsed) {
+        int session = Checks.number(parsed, ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG);
+        int heartbeat = Checks.number(parsed, ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG);
+        Checks.require(heartbeat > 0, "heartbeat.interval.ms=" + heartbeat + " must be at least 1");
+        Checks.require(
+                session > heartbeat,
+                "session.timeout.ms=" + session + " must be above heartbeat.interval.ms=" + heartbeat);
+        int request = Checks.number(parsed, ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG);
+        int wait = Checks.number(parsed, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG);
+        Checks.require(
+                !options.shareGroup || Checks.number(parsed, ConsumerConfig.FETCH_MAX_BYTES_CONFIG) > 0,
+                "fetch.max.bytes=0 must be at least 1 in a share group. Otherwise the broker returns no records");
+        Checks.require(request > 0, "request.timeout.ms=0 must be at least 1");
+        Checks.require(
+                Checks.number(parsed, ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG) > 0,
+                "default.api.timeout.ms=0 must be at least 1");
+        Checks.require(
+                request > wait || Checks.number(parsed, ConsumerConfig.FETCH_MIN_BYTES_CONFIG) <= 1,
+                "request.timeout.ms=" + request + " must be above fetch.max.wait.ms=" + wait
+                        + ". Otherwise each fetch times out until the broker has at least fetch.min.bytes of new records");
+        Checks.require(
+                !List.of().equals(parsed.get(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG))
+                        || "consumer".equalsIgnoreCase((String) parsed.get(ConsumerConfig.GROUP_PROTOCOL_CONFIG)),
+                "partition.assignment.strategy must name at least one class, or must not be set");
+    }
+
+    private static Map<String, Object> withDefaults(Options options) {
+        Map<String, Object> all = new HashMap<>(ConfigVariables.resolve(options.consumerProperties));
+        // Only the consumer would resolve the variable. The processor would then read the offsets of another group.
+        Checks.require(
+                !all.containsKey(AbstractConfig.CONFIG_PROVIDERS_CONFIG) || !options.groupId.contains("${"),
+                "the group id " + options.groupId + " must not contain a variable: pass its value to builder(...)");
+        Object groupId = all.put(ConsumerConfig.GROUP_ID_CONFIG, options.groupId);
+        Checks.require(
+                groupId == null || groupId.toString().trim().equals(options.groupId),
+                "group.id=" + groupId + " differs from the processor's group id " + options.groupId
+                        + ". Set the group id only"
+                        + " with builder(...) (Spring Boot: kafka-txn.processors.<bean>.group-id)");
+        Checks.rejectSerdes(all, "key.deserializer", "value.deserializer");
+        Timeouts.addLoginTimeouts(all);
+        // Otherwise reading a deleted topic would create it again.
+        all.putIfAbsent(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
+        if (options.shareGroup) {
+            SHARE_GROUP_CONFIGS.forEach((name, config) -> Checks.require(
+                    !all.containsKey(name),
+                    name + " is not a setting of a share consumer: set " + config + " of the group on the broker"));
+            NOT_FOR_SHARE_CONSUMERS.forEach(
+                    name -> Checks.require(!all.containsKey(name), name + " is not a setting of a share consumer"));
+            Checks.require(
+                    !all.containsKey(ConsumerConfig.SHARE_ACQUIRE_MODE_CONFIG),
+                    ConsumerConfig.SHARE_ACQUIRE_MODE_CONFIG + " cannot be set: the processor chooses it");
+            fix(
+                    all,
+                    ConsumerConfig.SHARE_ACKNOWLEDGEMENT_MODE_CONFIG,
+                    "explicit",
+                    "the processor acknowledges a record only when it commits the outputs");
+            // Each restart increases the delivery count of all acquired records. With more records and slow
+            // transforms, a few deployments would turn the waiting records into dead letters.
+            all.putIfAbsent(
+                    ConsumerConfig.MAX_POLL_RECORDS_CONFIG,
+                    Math.max(options.parallelism, Math.min(500, 50 * options.parallelism)));
+            addShareTimeouts(all);
+            return all;
+        }
+        fix(
+                all,
+                ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
+                "false",
+                "the processor commits offsets in its transactions. Other commits would skip records");
+        fix(
+                all,
+                ConsumerConfig.ISOLATION_LEVEL_CONFIG,
+                "read_committed",
+                "the processor must not process records of aborted transactions");
+        all.putIfAbsent(ConsumerConfig.RECEIVE_BUFFER_CONFIG, -1);
+        // The consumer keeps a response of each broker in memory, in addition to the records of the lane.
+        // This part of the heap is small, because other processors may use the same heap.
+        long partOfHeap = Runtime.getRuntime().maxMemory() / 128 / options.lanes;
+        all.putIfAbsent(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, (int)
+                Math.max(1 << 20, Math.min(ConsumerConfig.DEFAULT_FETCH_MAX_BYTES, partOfHeap)));
+        // One poll can exceed the memory limits of the lane by this many records.
+        all.putIfAbsent(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1_000);
+        return all;
+    }
+
+    /** A share consumer asks one broker after the other, so each one should respond soon. */
+    private static void addShareTimeouts(Map<String, Object> properties) {
+        properties.putIfAbsent(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
+        long wait = Timeouts.millis(properties, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG);
+        properties.putIfAbsent(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, (int)
+                Math.min(Integer.MAX_VALUE, Math.max(10_000, 2 * wait)));
+        long request = Timeouts.millis(properties, ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG);
+        Checks.require(
+                request > wait,
+                "request.timeout.ms=" + request + " must be above fetch.max.wait.ms=" + wait
+                        + " in a share group. Otherwise the consumer abandons fetches that can still acquire records");
+    }
+
+    private static void fix(Map<String, Object> properties, String name, String value, String reason) {
+        Object given = properties.put(name, value);
+        // Like Kafka, ignore surrounding blanks, and the case of a boolean.
+        String text = String.valueOf(given).trim();
+        Checks.require(
+                given == null || text.equals(value) || (value.equals("false") && text.equalsIgnoreCase(value)),
+                name + "=" + given + " is not possible: it is always " + value + ", because " + reason);
+    }
+
+    private static Map<String, Object> parse(Map<String, Object> properties) {
+        Map<String, Object> complete = new HashMap<>(properties);
+        complete.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
+        complete.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
+        return Checks.parse("consumer", ConsumerConfig.configDef(), complete);
+    }
+}

@@ -1,0 +1,54 @@
+package io.github.kafkatxn.processor.internal.settings;
+
+import io.github.kafkatxn.internal.client.OutageExceptions;
+import io.github.kafkatxn.processor.ProcessorListener;
+import io.github.kafkatxn.processor.TransformOrder;
+import io.github.kafkatxn.producer.TransactionListener;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The unchecked values of a {@code ProcessorBuilder}, with their defaults. */
+public final class Options {
+
+    public final boolean shareGroup;
+    public final String groupId;
+    public final Map<String, Object> consumerProperties = new LinkedHashMap<>();
+    public final Map<String, Object> producerProperties = new LinkedHashMap<>();
+    public final Map<String, TopicTransform<?, ?>> routes = new LinkedHashMap<>();
+    public final Set<ProcessorListener> listeners = new LinkedHashSet<>();
+    public final Set<TransactionListener> transactionListeners = new LinkedHashSet<>();
+
+    public @Nullable String deadLetterTopic;
+
+    public @Nullable String instance;
+
+    public @Nullable ThreadFactory threadFactory;
+
+    public int lanes = 1;
+    public int parallelism = 1;
+    public TransformOrder order = TransformOrder.KEY;
+    public int maxAttempts = 3;
+
+    public @Nullable Integer maxDeliveries;
+
+    public boolean atLeastOnce;
+    public Predicate<String> formerGroups = group -> false;
+    public Duration commitInterval = Duration.ofMillis(10);
+    public Duration transformTimeout = Duration.ofMinutes(5);
+    public Duration shutdownTimeout = Duration.ofSeconds(30);
+    public Duration giveUpAfter = Duration.ofDays(365);
+    public final List<Predicate<Throwable>> outages = new ArrayList<>(List.of(OutageExceptions::isOutage));
+
+    public Options(String groupId, boolean shareGroup) {
+        this.groupId = groupId;
+        this.shareGroup = shareGroup;
+    }
+}

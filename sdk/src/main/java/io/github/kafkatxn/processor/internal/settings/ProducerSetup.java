@@ -1,0 +1,126 @@
+package io.github.kafkatxn.processor.internal.settings;
+
+import io.github.kafkatxn.internal.client.ConfigVariables;
+import io.github.kafkatxn.internal.client.RecordData;
+import io.github.kafkatxn.internal.client.Timeouts;
+import io.github.kafkatxn.producer.ProducerSettings;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.kafka.clients.producer.Partitioner;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.jspecify.annotations.Nullable;
+
+/** Completes and checks the properties of the producers. Immutable. */
+public final class ProducerSetup {
+
+    /** Leaves room in a transactional id for the numbers of the lane and the producer. */
+    private static final int MAX_NAME_LENGTH = 9_990;
+
+    final ProducerSettings producer;
+
+    private final int largestBatch;
+    private final int smallestBatch;
+    private final long bufferMemory;
+
+    /** With the application's partitioner, which is not part of {@link #producer}. */
+    private final Map<String, Object> partitionerProperties;
+
+    ProducerSetup(Options options) {
+        this.producer = withDefaults(options);
+        this.partitionerProperties = new HashMap<>(producer.properties());
+        this.partitionerProperties.put(ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
+        this.partitionerProperties.put(ProducerConfig.VALUE_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
+        Object partitioner = options.producerProperties.get(ProducerConfig.PARTITIONER_CLASS_CONFIG);
+        if (partitioner != null && !partitioner.toString().isBlank()) {
+            this.partitionerProperties.put(ProducerConfig.PARTITIONER_CLASS_CONFIG, partitioner);
+        }
+        Map<String, Object> parsed = Checks.parse("producer", ProducerConfig.configDef(), partitionerProperties);
+        if (parsed.get(ProducerConfig.PARTITIONER_CLASS_CONFIG) instanceof Class<?> type) {
+            Checks.require(
+                    Partitioner.class.isAssignableFrom(type),
+                    "partitioner.class=" + type.getName() + " must implement " + Partitioner.class.getName());
+        }
+
+        this.bufferMemory = (Long) Objects.requireNonNull(parsed.get(ProducerConfig.BUFFER_MEMORY_CONFIG));
+        this.largestBatch = Checks.number(parsed, ProducerConfig.BATCH_SIZE_CONFIG);
+        this.smallestBatch =
+                options.producerProperties.containsKey(ProducerConfig.BATCH_SIZE_CONFIG) ? largestBatch : 512;
+    }
+
+    /**
+     * {@return the {@code batch.size} for this number of output partitions} A producer reserves this much memory for
+     * each partition. If {@code buffer.memory} were not enough for all of them, it would send the records one by one.
+     */
+    public int batchSize(int partitions) {
+        long fitting = Long.highestOneBit(bufferMemory / 2 / Math.max(1, partitions));
+        return (int) Math.max(smallestBatch, Math.min(largestBatch, fitting));
+    }
+
+    /** {@return the partitioner of a lane as the application has configured it, or null} */
+    public @Nullable Partitioner newPartitioner(int lane, String laneName) {
+        if (!partitionerProperties.containsKey(ProducerConfig.PARTITIONER_CLASS_CONFIG)) {
+            return null;
+        }
+        Map<String, Object> properties = new HashMap<>(partitionerProperties);
+        properties.compute(ProducerConfig.CLIENT_ID_CONFIG, (key, id) -> id == null ? laneName : id + "-" + lane);
+        return RecordData.withMetrics(new ProducerConfig(properties)
+                .getConfiguredInstance(ProducerConfig.PARTITIONER_CLASS_CONFIG, Partitioner.class));
+    }
+
+    private static ProducerSettings withDefaults(Options options) {
+        Map<String, Object> properties = new HashMap<>(options.producerProperties);
+        Checks.require(
+                !properties.containsKey(ProducerConfig.TRANSACTIONAL_ID_CONFIG),
+                "transactional.id cannot be set: the processor chooses the ids; see instance(name)");
+        // Outputs are bytes when they reach the producer, so OutputTopics applies the partitioner.
+        properties.remove(ProducerConfig.PARTITIONER_CLASS_CONFIG);
+        Checks.rejectSerdes(properties, "key.serializer", "value.serializer");
+        if (!properties.containsKey(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)
+                && !properties.containsKey(ProducerConfig.BATCH_SIZE_CONFIG)) {
+            // A producer keeps all buffers that it has used, one for each output partition.
+            long partOfHeap = Runtime.getRuntime().maxMemory() / 8 / (2L * options.lanes);
+            properties.putIfAbsent(
+                    ProducerConfig.BUFFER_MEMORY_CONFIG, Math.max(2L << 20, Math.min(8L << 20, partOfHeap)));
+        }
+        properties.putIfAbsent(ProducerConfig.SEND_BUFFER_CONFIG, -1);
+        // Set linger.ms first, because addShortTransactionTimeout reads it.
+        properties.putIfAbsent(ProducerConfig.LINGER_MS_CONFIG, 5);
+        properties.putIfAbsent(ProducerConfig.BATCH_SIZE_CONFIG, 131_072);
+        Timeouts.addShortTransactionTimeout(properties);
+        String instance = options.instance;
+        if (instance != null) {
+            Checks.notBlank("instance", instance);
+        }
+        String name = options.groupId + "/"
+                + (instance == null
+                        ? Uuid.randomUuid().toString()
+                        : URLEncoder.encode(instance, StandardCharsets.UTF_8));
+        Checks.require(
+                name.length() <= MAX_NAME_LENGTH,
+                "the prefix <group id>/<instance> of the transactional ids has " + name.length()
+                        + " characters, and the maximum is " + MAX_NAME_LENGTH + ". Shorten the group id"
+                        + (instance == null ? "" : " or the instance name, which is URL-encoded there"));
+        ProducerSettings.Builder producer = ProducerSettings.builder()
+                .transactionalId(name)
+                .properties(properties)
+                .callTimeout(callTimeout(ConfigVariables.resolve(properties)));
+        options.transactionListeners.forEach(producer::listener);
+        return producer.build();
+    }
+
+    /**
+     * {@return half of the transaction timeout, but at least {@code max.block.ms}} So an unanswered call can be
+     * repeated before the broker aborts the transaction.
+     */
+    private static Duration callTimeout(Map<String, Object> properties) {
+        long block = Timeouts.millis(properties, ProducerConfig.MAX_BLOCK_MS_CONFIG);
+        return Duration.ofMillis(
+                Math.max(block, Timeouts.millis(properties, ProducerConfig.TRANSACTION_TIMEOUT_CONFIG) / 2));
+    }
+}

@@ -1,0 +1,194 @@
+package io.github.kafkatxn.processor.internal.settings;
+
+import io.github.kafkatxn.internal.client.Bootstrap;
+import io.github.kafkatxn.internal.client.PropertyChecks;
+import io.github.kafkatxn.internal.client.RecordSizeLimit;
+import io.github.kafkatxn.internal.preflight.RenamedGroupCheck;
+import io.github.kafkatxn.processor.ProcessorListener;
+import io.github.kafkatxn.processor.TransformOrder;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.CoreSettings;
+import io.github.kafkatxn.producer.ProducerSettings;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.Predicate;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.jspecify.annotations.Nullable;
+
+/** The checked settings of a processor. Immutable. */
+public final class Settings {
+
+    public final String groupId;
+    public final boolean shareGroup;
+    public final boolean atLeastOnce;
+    public final int maxDeliveries;
+    public final Map<String, TopicTransform<?, ?>> routes;
+    public final @Nullable String deadLetterTopic;
+    public final String name;
+    public final int lanes;
+    public final int parallelism;
+    public final TransformOrder order;
+    public final @Nullable ThreadFactory threadFactory;
+    public final Duration commitInterval;
+    public final Duration transformTimeout;
+    public final Duration shutdownTimeout;
+    public final Duration giveUpAfter;
+    public final int maxAttempts;
+    public final List<Predicate<Throwable>> outages;
+    public final RenamedGroupCheck renamedGroups;
+    public final List<ProcessorListener> listeners;
+
+    /** Without deserializers and {@code auto.offset.reset}. */
+    public final Map<String, Object> consumerProperties;
+
+    /** {@code auto.offset.reset}: the lane resets positions itself, so that it can report each reset. */
+    public final OffsetReset offsetReset;
+
+    public final Duration maxPollInterval;
+
+    /** Shared by all producers, except for the transactional id. */
+    public final ProducerSettings producer;
+
+    public final RecordSizeLimit sizeLimit;
+
+    /** Whether the transactional ids are the same after a restart. */
+    public final boolean named;
+
+    public final ProducerSetup producerSetup;
+
+    private Settings(Options options, ConsumerSetup consumer, ProducerSetup producerSetup) {
+        this.producerSetup = producerSetup;
+        this.producer = producerSetup.producer;
+        this.groupId = options.groupId;
+        this.shareGroup = options.shareGroup;
+        this.atLeastOnce = options.atLeastOnce;
+        this.maxDeliveries = Objects.requireNonNullElse(options.maxDeliveries, 5);
+        this.routes = Map.copyOf(options.routes);
+        this.deadLetterTopic = options.deadLetterTopic;
+        this.name = producer.transactionalId();
+        this.lanes = options.lanes;
+        this.parallelism = options.parallelism;
+        this.order = options.order;
+        this.threadFactory = options.threadFactory;
+        this.commitInterval = options.commitInterval;
+        this.transformTimeout = options.transformTimeout;
+        this.shutdownTimeout = options.shutdownTimeout;
+        this.giveUpAfter = options.giveUpAfter;
+        this.maxAttempts = options.maxAttempts;
+        this.outages = List.copyOf(options.outages);
+        this.renamedGroups = new RenamedGroupCheck(groupId, options.formerGroups, TopicTransform.groupQueries(routes));
+        this.listeners = List.copyOf(options.listeners);
+        this.consumerProperties = consumer.properties;
+        this.offsetReset = consumer.offsetReset;
+        this.maxPollInterval = consumer.maxPollInterval;
+        this.named = options.instance != null;
+        this.sizeLimit = RecordSizeLimit.of(producer.properties());
+    }
+
+    public static Settings of(Options options) {
+        Checks.notBlank("the group id", options.groupId);
+        Checks.require(!options.routes.isEmpty(), "no input topic: call on(topic, transform) at least once");
+        Checks.range("lanes", options.lanes, 1, 1000);
+        Checks.range("parallelism", options.parallelism, 1, 10_000);
+        Checks.range("maxAttempts", options.maxAttempts, 1, Integer.MAX_VALUE);
+        if (options.maxDeliveries != null) {
+            Checks.range("maxDeliveries", options.maxDeliveries, 2, Short.MAX_VALUE);
+            Checks.require(
+                    options.shareGroup,
+                    "maxDeliveries is for share groups (Spring Boot: share-group=true): use maxAttempts in a consumer group");
+        }
+        Checks.duration("transformTimeout", options.transformTimeout);
+        Checks.duration("shutdownTimeout", options.shutdownTimeout);
+        Checks.duration("giveUpAfter", options.giveUpAfter);
+        Checks.require(
+                options.shareGroup || !options.atLeastOnce,
+                "atLeastOnce() is for share groups: use ShareProcessor (Spring Boot: share-group=true), or remove"
+                        + " atLeastOnce() (Spring Boot: at-least-once)");
+        String deadLetters = options.deadLetterTopic;
+        Checks.require(
+                deadLetters != null || !options.shareGroup,
+                "a share group needs deadLetterTopic (Spring Boot: dead-letter-topic), because the broker drops a failed record at share.delivery.count.limit");
+        if (deadLetters != null) {
+            PropertyChecks.checkTopicName("deadLetterTopic", deadLetters);
+            Checks.require(
+                    !options.routes.containsKey(deadLetters),
+                    "deadLetterTopic=" + deadLetters + " is also an input topic: the processor would read its own dead"
+                            + " letters again");
+        }
+        Settings settings = new Settings(options, new ConsumerSetup(options), new ProducerSetup(options));
+        ProducerSettings producer = settings.producer;
+        Duration longestInterval = producer.transactionTimeout().dividedBy(2);
+        Duration interval = options.commitInterval;
+        Checks.require(
+                interval != null && !interval.isNegative() && interval.compareTo(longestInterval) <= 0,
+                "commitInterval=" + interval + " must be from 0 to " + longestInterval.toMillis()
+                        + " ms, half of transaction.timeout.ms="
+                        + producer.transactionTimeout().toMillis());
+        return settings;
+    }
+
+    public TopicTransform<?, ?> route(String topic) {
+        return Objects.requireNonNull(routes.get(topic), topic);
+    }
+
+    public TopicTransform<?, ?> route(BufferedRecord record) {
+        return route(record.queue.partition.topic());
+    }
+
+    /** In a share group, a pause finishes the acquired records, because a release would cost them a delivery. */
+    public CoreSettings core() {
+        return new CoreSettings(
+                parallelism,
+                !shareGroup,
+                commitInterval,
+                producer.transactionTimeout(),
+                producer.callTimeout(),
+                giveUpAfter);
+    }
+
+    /**
+     * {@return the settings of one of the two producers of a lane} The transactional id has the form
+     * {@code group/instance/lane/producer}. The escaped name of the instance has no slash, so the ids of different
+     * groups and instances never coincide.
+     */
+    public ProducerSettings producer(int lane, int number) {
+        String id = laneName(lane) + "/" + number;
+        Object clientId = producer.properties().get(ProducerConfig.CLIENT_ID_CONFIG);
+        return producer.toBuilder()
+                .transactionalId(id)
+                .property(
+                        ProducerConfig.CLIENT_ID_CONFIG,
+                        clientId == null ? "producer-" + id : clientId + "-" + lane + "-" + number)
+                .build();
+    }
+
+    public String laneName(int lane) {
+        return name + "/" + lane;
+    }
+
+    /** {@return the properties of one lane's consumer; the properties that name a member differ between lanes} */
+    public Map<String, Object> consumerProperties(int lane) {
+        Map<String, Object> own = new HashMap<>(consumerProperties);
+        String suffix = lanes > 1 ? "-" + lane : "";
+        own.merge(ConsumerConfig.CLIENT_ID_CONFIG, laneName(lane), (given, ours) -> given + suffix);
+        own.computeIfPresent(
+                ConsumerConfig.GROUP_INSTANCE_ID_CONFIG,
+                (name, id) -> id.toString().trim() + suffix);
+        return own;
+    }
+
+    /** {@return the properties of an admin client} */
+    public Map<String, Object> adminProperties(String clientId, Duration timeout) {
+        Map<String, Object> own = Bootstrap.connectionProperties(consumerProperties);
+        own.put(AdminClientConfig.CLIENT_ID_CONFIG, clientId);
+        own.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, (int) timeout.toMillis());
+        own.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, (int) timeout.toMillis());
+        return own;
+    }
+}

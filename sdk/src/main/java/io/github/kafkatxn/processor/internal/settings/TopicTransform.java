@@ -1,0 +1,57 @@
+package io.github.kafkatxn.processor.internal.settings;
+
+import io.github.kafkatxn.processor.BatchTransform;
+import io.github.kafkatxn.processor.DatabaseTransform;
+import io.github.kafkatxn.processor.RecordTransform;
+import io.github.kafkatxn.processor.Topic;
+import io.github.kafkatxn.processor.TransformOrder;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.PartitionRules;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An input topic and its transform. Exactly one of the three transforms is not null.
+ *
+ * @param topic the input topic
+ * @param transform called for each record
+ * @param batchTransform called for several records
+ * @param databaseTransform called for each record, in a database transaction
+ */
+public record TopicTransform<K, V>(
+        Topic<K, V> topic,
+        @Nullable RecordTransform<K, V> transform,
+        @Nullable BatchTransform<K, V> batchTransform,
+        @Nullable DatabaseTransform<K, V> databaseTransform) {
+    public boolean usesDatabase() {
+        return databaseTransform != null;
+    }
+
+    /** {@return how the core treats the partitions of this topic in a consumer group} */
+    public PartitionRules rules(TransformOrder order) {
+        if (usesDatabase()) {
+            return PartitionRules.DATABASE;
+        }
+        return batchTransform != null ? PartitionRules.ofBatches(order) : PartitionRules.ofRecords(order);
+    }
+
+    /** {@return the input of the call that ends with this record, for messages} */
+    public String inputOf(BufferedRecord last) {
+        return (batchTransform != null ? "the batch that ends at " : "") + last;
+    }
+
+    /** {@return for each topic with a database, the query for the groups that have positions} */
+    static Map<String, Supplier<Set<String>>> groupQueries(Map<String, TopicTransform<?, ?>> routes) {
+        Map<String, Supplier<Set<String>>> queries = new HashMap<>();
+        routes.forEach((topic, route) -> {
+            DatabaseTransform<?, ?> database = route.databaseTransform();
+            if (database != null) {
+                queries.put(topic, () -> database.groupsWithPositions(topic));
+            }
+        });
+        return queries;
+    }
+}

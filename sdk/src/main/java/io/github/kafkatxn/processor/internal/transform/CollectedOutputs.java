@@ -1,0 +1,182 @@
+package io.github.kafkatxn.processor.internal.transform;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.kafkatxn.internal.client.RecordData;
+import io.github.kafkatxn.internal.client.RecordSize;
+import io.github.kafkatxn.internal.client.RecordSizeLimit;
+import io.github.kafkatxn.internal.serde.TopicSerdes;
+import io.github.kafkatxn.processor.Outputs;
+import io.github.kafkatxn.processor.Topic;
+import io.github.kafkatxn.processor.internal.cluster.BrokerWait;
+import io.github.kafkatxn.processor.internal.cluster.OutputTopics;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.header.Headers;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The outputs of one attempt. {@code send} serializes them immediately. A commit thread sends them after the transform
+ * has returned.
+ */
+final class CollectedOutputs implements Outputs {
+    /** A batch with larger outputs fails, so the lane transforms its records one by one, and commits between them. */
+    private static final long MAX_BATCH_BYTES =
+            Math.min(1L << 30, Runtime.getRuntime().maxMemory() / 4);
+
+    private final Thread thread = Thread.currentThread();
+    private List<ProducerRecord<byte[], byte[]>> records = List.of();
+    private int bytes;
+
+    /** Only the thread of the transform writes this, so only other threads need the monitor to read it. */
+    private boolean closed;
+
+    /** Why this attempt has failed, even if the transform catches the exception. */
+    @GuardedBy("this")
+    private @Nullable Throwable failure;
+
+    private final LaneContext lane;
+    private final TopicSerdes outputSerdes;
+    private final OutputTopics topics;
+    private final BrokerWait worker;
+    private final BufferedRecord input;
+    private final boolean ofBatch;
+
+    CollectedOutputs(
+            LaneContext lane,
+            TopicSerdes outputSerdes,
+            OutputTopics topics,
+            BrokerWait worker,
+            BufferedRecord input,
+            boolean ofBatch) {
+        this.lane = lane;
+        this.outputSerdes = outputSerdes;
+        this.topics = topics;
+        this.worker = worker;
+        this.input = input;
+        this.ofBatch = ofBatch;
+    }
+
+    @Override
+    public <K, V> void send(Topic<K, V> topic, @Nullable K key, @Nullable V value) {
+        add(topic, null, null, key, value, new RecordHeaders());
+    }
+
+    @Override
+    public <K, V> void send(Topic<K, V> topic, ProducerRecord<K, V> record) {
+        if (!record.topic().equals(topic.name())) {
+            IllegalArgumentException exception = new IllegalArgumentException("the ProducerRecord names the topic "
+                    + record.topic() + ", but the Topic argument names " + topic.name());
+            fail(exception);
+            throw exception;
+        }
+        Headers headers = new RecordHeaders(record.headers());
+        add(topic, record.partition(), record.timestamp(), record.key(), record.value(), headers);
+    }
+
+    private <K, V> void add(
+            Topic<K, V> topic,
+            @Nullable Integer partition,
+            @Nullable Long timestamp,
+            @Nullable K key,
+            @Nullable V value,
+            Headers headers) {
+        if (Thread.currentThread() != thread) {
+            throw fromOtherThread();
+        }
+        if (closed) {
+            throw afterReturn();
+        }
+        try {
+            String name = topic.name();
+            TopicSerdes.OfTopic<K, V> serdes = outputSerdes.of(topic);
+            byte[] keyBytes = RecordData.serialize(serdes.keySerializer(), name, headers, key);
+            byte[] valueBytes = RecordData.serialize(serdes.valueSerializer(), name, headers, value);
+
+            Integer chosen = partition == null && topics.producerPartitions(name)
+                    ? null
+                    : topics.partition(worker, name, partition, key, keyBytes, value, valueBytes);
+            ProducerRecord<byte[], byte[]> record =
+                    new ProducerRecord<>(name, chosen, timestamp, keyBytes, valueBytes, RecordData.copy(headers));
+            int size = RecordSize.of(record);
+            RecordSizeLimit limit = lane.settings.sizeLimit;
+            if (size > limit.bytes()) {
+                throw new RecordTooLargeException("an output for the topic " + name + " has " + size
+                        + " bytes, which is more than " + limit + ". Write a smaller output, or increase "
+                        + limit.property() + " of the producers. The topic's max.message.bytes must allow it too");
+            }
+            if (ofBatch && (long) bytes + size > MAX_BATCH_BYTES) {
+                throw new IllegalStateException("the outputs of the batch need more than " + (MAX_BATCH_BYTES >> 20)
+                        + " MiB. Use on(...) instead of onBatch(...), or increase the heap");
+            }
+            bytes += size;
+            records = records.isEmpty() ? List.of(record) : with(records, record);
+        } catch (Throwable e) {
+            fail(e);
+            throw e;
+        }
+    }
+
+    /**
+     * Most transforms have one output. For a single output, an {@code ArrayList} would need more memory than the
+     * record.
+     */
+    private static <T> List<T> with(List<T> records, T record) {
+        List<T> growing = records instanceof ArrayList ? records : new ArrayList<>(records);
+        growing.add(record);
+        return growing;
+    }
+
+    /**
+     * Ends the attempt. Later calls of {@code send} throw an exception.
+     *
+     * @return why an output is missing, or null if the outputs are complete
+     */
+    @Nullable
+    synchronized Throwable close() {
+        closed = true;
+        return failure;
+    }
+
+    List<ProducerRecord<byte[], byte[]>> records() {
+        return records;
+    }
+
+    /** {@return the size of the outputs} */
+    int bytes() {
+        return bytes;
+    }
+
+    private synchronized RuntimeException fromOtherThread() {
+        if (closed) {
+            return afterReturn();
+        }
+        IllegalStateException exception = new IllegalStateException("Record not sent: Outputs was used by thread "
+                + Thread.currentThread().getName() + " during the transform for " + input
+                + ". Only the thread that runs the transform may use it");
+        fail(exception);
+        return exception;
+    }
+
+    private RuntimeException afterReturn() {
+        IllegalStateException exception = new IllegalStateException(
+                "Record not sent: Outputs was used by thread "
+                        + Thread.currentThread().getName() + " after the transform for " + input + " had ended."
+                        + " Call send on the thread of the transform, before it returns."
+                        + " Input records may have been committed without their outputs, and the next start does not repeat such records."
+                        + " Correct the transform, start the processor again, and wait until it has caught up. Then check which outputs are missing");
+        lane.stop(StopReasons.unexpected("a transform", exception));
+        return exception;
+    }
+
+    private synchronized void fail(Throwable reason) {
+        if (failure == null) {
+            failure = reason;
+        }
+    }
+}

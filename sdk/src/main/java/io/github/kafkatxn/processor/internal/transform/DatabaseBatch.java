@@ -1,0 +1,277 @@
+package io.github.kafkatxn.processor.internal.transform;
+
+import io.github.kafkatxn.internal.client.Causes;
+import io.github.kafkatxn.internal.client.RecordSize;
+import io.github.kafkatxn.internal.client.SqlExceptions;
+import io.github.kafkatxn.internal.client.TransformConfigException;
+import io.github.kafkatxn.internal.stored.StoredOutputs;
+import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
+import io.github.kafkatxn.processor.OutageException;
+import io.github.kafkatxn.processor.RejectedRecordException;
+import io.github.kafkatxn.processor.StopReason.Kind;
+import io.github.kafkatxn.processor.internal.cluster.BrokerWait;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.Result;
+import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.core.Task;
+import io.github.kafkatxn.processor.internal.settings.TopicTransform;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies consecutive records of a partition in one database transaction, or reads their outputs if the database has
+ * applied them before. Only one worker uses it, once.
+ *
+ * <p>If a record fails, the whole transaction is rolled back, and that record gets a transaction of its own. A
+ * savepoint for each record would double the number of requests to the database.
+ *
+ * <p>A dead letter is stored like any other output. So no other member can apply its record afterwards, and a record
+ * whose commit was in doubt cannot be both applied and a dead letter.
+ */
+final class DatabaseBatch<K, V> {
+    private static final int MAX_OUTPUT_BYTES = 1 << 20;
+    private static final int REJECTIONS_WITHOUT_ROLLBACK = 3;
+    private final List<BufferedRecord> records;
+    private final BufferedRecord first;
+
+    /** The records that may be the cause if the current step fails. */
+    private List<BufferedRecord> suspects;
+
+    /** Whether a deserializer has failed. */
+    private boolean unreadable;
+
+    /**
+     * The failure of this attempt's rollback. {@code getSuppressed()} can contain failures of earlier attempts, because
+     * the application can throw the same object again.
+     */
+    private @Nullable OutageException rollbackFailure;
+
+    private final LaneContext lane;
+    private final SharedCore core;
+    private final BrokerWait worker;
+    private final TransformCaller caller;
+    private final FailedTasks failures;
+    private final TopicTransform<K, V> route;
+    private final Task task;
+
+    DatabaseBatch(
+            LaneContext lane,
+            SharedCore core,
+            BrokerWait worker,
+            TransformCaller caller,
+            FailedTasks failures,
+            TopicTransform<K, V> route,
+            Task task) {
+        this.lane = lane;
+        this.core = core;
+        this.worker = worker;
+        this.caller = caller;
+        this.failures = failures;
+        this.route = route;
+        this.task = task;
+        this.records = task.records;
+        this.first = task.first;
+        this.suspects = List.of();
+    }
+
+    /** Ends the task. Its first records get their outputs, and the others wait for a worker again. */
+    void run(DatabasePartitions partitions) {
+        List<Result> results;
+        try {
+            results = transact(partitions.of(first.queue));
+        } catch (Exception e) {
+            failed(withRollbackFailure(e, partitions));
+            return;
+        }
+        core.tell(state -> state.applied(task, results, lane.now()));
+    }
+
+    /** {@return the results of the first records} */
+    private List<Result> transact(DatabasePartition partition) throws Exception {
+        lane.settings.renamedGroups.require(partition.id.topic());
+        partition.requireSameTopic(records.get(records.size() - 1));
+        long from = partition.firstOffsetWithoutOutputs(first.input.offset());
+        while (!core.isLeaving(first.queue)) {
+            long position;
+            List<StoredOutputs> outputs;
+            DatabaseTransaction<K, V> transaction =
+                    Objects.requireNonNull(route.databaseTransform()).begin(lane.settings.groupId, partition.id);
+            AutoCloseable ending = () -> close(transaction);
+            try (ending) {
+                position = transaction.position().orElse(Math.min(from, partition.firstApplied));
+                outputs = partition.needsSearch(position, first)
+                        ? null
+                        : readOrApply(partition, transaction, from, position);
+            }
+            if (outputs != null) {
+                return finish(partition, outputs);
+            }
+            partition.search(worker, position, first);
+        }
+        return List.of();
+    }
+
+    private List<StoredOutputs> readOrApply(
+            DatabasePartition partition, DatabaseTransaction<K, V> transaction, long from, long position)
+            throws Exception {
+        long offset = first.input.offset();
+        List<StoredOutputs> outputs = read(partition, transaction, from, Math.min(position, offset + 1));
+        if (offset >= position) {
+            partition.requireNoGap(transaction, position, first);
+            outputs.addAll(apply(transaction));
+        } else if (outputs.stream().noneMatch(stored -> stored.offset() == offset)) {
+            throw partition.alreadyCommitted(transaction, position, offset);
+        }
+        return outputs;
+    }
+
+    private void close(DatabaseTransaction<K, V> transaction) {
+        try {
+            transaction.close();
+        } catch (OutageException e) {
+            rollbackFailure = e;
+            throw e;
+        }
+    }
+
+    /** {@return the stored outputs in this range of offsets, and later outputs of the same database transaction} */
+    private List<StoredOutputs> read(
+            DatabasePartition partition, DatabaseTransaction<K, V> transaction, long from, long to) {
+        List<StoredOutputs> all = new ArrayList<>();
+        long next = from;
+        while (next < to) {
+            List<StoredOutputs> stored = partition.outputsAfter(transaction, next);
+            stored.stream().filter(each -> each.offset() >= from).forEach(all::add);
+            next = stored.isEmpty() ? to : stored.get(stored.size() - 1).offset() + 1;
+        }
+        return all;
+    }
+
+    /**
+     * Calls the application and commits. Returns nothing if the lane is paused, is giving up the partition, or has
+     * interrupted the application.
+     */
+    private List<StoredOutputs> apply(DatabaseTransaction<K, V> transaction) throws Exception {
+        Result letter = task.history.deadLetter();
+        if (letter != null) {
+            return commit(transaction, List.of(new StoredOutputs(first.input.offset(), true, letter.outputs())));
+        }
+        if (mustWait()) {
+            // The worker has waited for a connection or a lock.
+            return List.of();
+        }
+        TopicTransform<K, V> application = new TopicTransform<>(route.topic(), transaction, null, null);
+        List<StoredOutputs> applied = new ArrayList<>();
+        long bytes = 0;
+        for (BufferedRecord record : records) {
+            suspects = List.of(record);
+            TransformCaller.Attempt attempt = caller.attempt(application, List.of(record), task.history, lane.now());
+            if (!attempt.needed()) {
+                return List.of();
+            }
+            if (attempt.failure() != null) {
+                unreadable = attempt.unreadable();
+                throw attempt.failure();
+            }
+            applied.add(new StoredOutputs(
+                    record.input.offset(), false, attempt.result().outputs()));
+            bytes += attempt.result().bytes();
+            if (mustWait() || bytes > MAX_OUTPUT_BYTES || transaction.isFull()) {
+                break;
+            }
+        }
+        suspects = records.subList(0, applied.size());
+        return commit(transaction, applied);
+    }
+
+    private List<StoredOutputs> commit(DatabaseTransaction<K, V> transaction, List<StoredOutputs> outputs)
+            throws Exception {
+        transaction.commit(outputs.get(outputs.size() - 1).offset() + 1, StoredOutputs.encode(outputs));
+        return outputs;
+    }
+
+    /** Assigns the outputs to the first records. */
+    private List<Result> finish(DatabasePartition partition, List<StoredOutputs> outputs) {
+        List<Result> results = new ArrayList<>();
+        // If compaction has deleted an applied record, its outputs are sent with those of the next record.
+        List<ProducerRecord<byte[], byte[]>> unsent = new ArrayList<>();
+        for (StoredOutputs stored : outputs) {
+            stored.records().forEach(output -> unsent.add(stored.deadLetter() ? readdressed(output) : output));
+            if (results.size() < records.size()
+                    && records.get(results.size()).input.offset() == stored.offset()) {
+                BufferedRecord record = records.get(results.size());
+                int bytes = unsent.stream().mapToInt(RecordSize::of).sum();
+                results.add(new Result(List.copyOf(unsent), bytes, stored.deadLetter() ? causeOfLetter(record) : null));
+                unsent.clear();
+                partition.finished(record);
+            }
+        }
+        return results;
+    }
+
+    private @Nullable Throwable causeOfLetter(BufferedRecord record) {
+        Result letter = task.history.deadLetter();
+        return letter != null
+                ? letter.deadLetter()
+                : new RejectedRecordException("the database contains a dead letter for " + record);
+    }
+
+    /** Addresses a stored dead letter to the current dead-letter topic. The previous topic may have rejected it. */
+    private ProducerRecord<byte[], byte[]> readdressed(ProducerRecord<byte[], byte[]> letter) {
+        String topic = lane.settings.deadLetterTopic;
+        return topic == null
+                ? letter
+                : new ProducerRecord<>(topic, null, letter.key(), letter.value(), letter.headers());
+    }
+
+    /**
+     * If the rollback has failed too, a broken connection has probably caused the first exception. But a connection
+     * pool also closes a connection after some errors that a record causes. So a repeated rejection of the record
+     * counts.
+     */
+    private Exception withRollbackFailure(Exception thrown, DatabasePartitions partitions) {
+        boolean rejected = suspects.size() == 1 && Causes.find(thrown, DatabaseBatch::rejectsRecord) != null;
+        if (rollbackFailure == null
+                || rollbackFailure.equals(thrown)
+                || (rejected
+                        && partitions.of(first.queue).countRejection(suspects.get(0)) >= REJECTIONS_WITHOUT_ROLLBACK)) {
+            return thrown;
+        }
+        return new OutageException(
+                StopReasons.withoutPeriod(rollbackFailure.getMessage()) + ". First failure: " + thrown, thrown);
+    }
+
+    private static boolean rejectsRecord(Throwable cause) {
+        return cause instanceof RejectedRecordException || SqlExceptions.isInvalidAndClosesConnection(cause);
+    }
+
+    private void failed(Exception thrown) {
+        if (thrown instanceof TransformConfigException || (thrown instanceof ConfigException && suspects.isEmpty())) {
+
+            String at = suspects.size() == 1 ? "Cannot process " + suspects.get(0) + ": " : "";
+            lane.stop(StopReasons.of(Kind.CONFIGURATION, at + thrown.getMessage(), thrown));
+            core.tell(state -> state.abandon(task));
+            return;
+        }
+        boolean unavailable = thrown instanceof OutageException;
+        // An outage may affect only one record, for example with a statement that is always too slow.
+        if ((!unavailable || suspects.size() == 1) && suspects.stream().anyMatch(record -> record != first)) {
+            failures.sharedTransactionFailed(task, suspects, thrown);
+            return;
+        }
+        Exception failure = unavailable || !suspects.isEmpty()
+                ? thrown
+                : new OutageException("Could not check or store the position of " + first.queue, thrown);
+        failures.failed(task, failure, unreadable);
+    }
+
+    private boolean mustWait() {
+        return core.ask(state -> state.isLeaving(first.queue) || state.isPaused());
+    }
+}

@@ -1,0 +1,250 @@
+package io.github.kafkatxn.processor.internal.transform;
+
+import io.github.kafkatxn.internal.client.RecordSearch;
+import io.github.kafkatxn.internal.client.Timeouts;
+import io.github.kafkatxn.internal.stored.StoredOutputs;
+import io.github.kafkatxn.processor.DatabaseTransform;
+import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
+import io.github.kafkatxn.processor.OutageException;
+import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
+import io.github.kafkatxn.processor.internal.cluster.BrokerWait;
+import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.PartitionQueue;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigException;
+
+/**
+ * Checks that Kafka and the database agree on the position in an assigned partition. One worker at a time calls the
+ * checks; the thread of {@link DatabasePartitions} deletes outputs.
+ */
+final class DatabasePartition {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
+
+    final TopicIdPartition id;
+    private final LaneContext lane;
+    private final SharedCore core;
+    private final AdminQueries cluster;
+    private final RecreatedTopicDetector detector;
+    private final String group;
+    private final PartitionQueue queue;
+    private final DatabaseTransform<?, ?> database;
+
+    /** How many records the queue had received when a broker last confirmed the topic id. */
+    private long checkedRecords;
+
+    /** The offset after the last record that has received its outputs, or -1. */
+    private volatile long next = -1;
+
+    /** The {@link BufferedRecord#number()} of the record that follows the last finished record. */
+    private long nextNumber;
+
+    /** The first offset that has received its outputs. A database without a position has lost the records from here. */
+    long firstApplied = Long.MAX_VALUE;
+
+    private SearchedRange searched = new SearchedRange(0, 0, false);
+    private long deleted = -1;
+
+    private record SearchedRange(long from, long to, boolean hasRecords) {}
+
+    private long rejectedNumber = -1;
+    private int rejections;
+
+    DatabasePartition(
+            LaneContext lane,
+            SharedCore core,
+            AdminQueries cluster,
+            RecreatedTopicDetector detector,
+            PartitionQueue queue) {
+        Uuid topicId = queue.topicId;
+        if (topicId == null) {
+            throw new OutageException("No broker has described the topic of " + queue + " yet");
+        }
+        this.lane = lane;
+        this.core = core;
+        this.cluster = cluster;
+        this.detector = detector;
+        this.group = lane.settings.groupId;
+        this.queue = queue;
+        this.database = Objects.requireNonNull(
+                lane.settings.route(queue.partition.topic()).databaseTransform());
+        this.id = new TopicIdPartition(topicId, queue.partition);
+    }
+
+    /** Counts that the application has rejected a record on a broken connection. Returns how often in a row. */
+    int countRejection(BufferedRecord record) {
+        rejections = record.number() == rejectedNumber ? rejections + 1 : 1;
+        rejectedNumber = record.number();
+        return rejections;
+    }
+
+    /**
+     * Checks that the topic still has its id. A consumer silently continues in a new topic with the same name. The
+     * database would apply those records twice: first with the old id, then with the new one.
+     */
+    void requireSameTopic(BufferedRecord record) {
+        if (record.number() < checkedRecords) {
+            return;
+        }
+        long received = core.progress(queue).received();
+        if (!Optional.of(id.topicId())
+                .equals(cluster.topicIds(Set.of(id.topic()), TIMEOUT).get(id.topic()))) {
+            detector.suspect(id.topic());
+            throw new OutageException("The topic " + id.topic() + " was deleted, or no broker describes it");
+        }
+        checkedRecords = received;
+    }
+
+    /** {@return the first offset whose outputs are neither committed nor in the memory of this lane} */
+    long firstOffsetWithoutOutputs(long nextRecord) throws InterruptedException {
+        if (next >= 0) {
+            return Math.min(nextRecord, next);
+        }
+        awaitFirstOffset();
+        return Math.min(nextRecord, committedOffset().orElse(nextRecord));
+    }
+
+    /**
+     * The database must apply no record before the group has an offset. Otherwise, after a crash,
+     * {@code auto.offset.reset=latest} would skip the record and its stored outputs.
+     */
+    private void awaitFirstOffset() throws InterruptedException {
+        long start = lane.now();
+        while (core.progress(queue).hasUncommittedStart()) {
+            if (core.isLost(queue) || lane.now() - start > TIMEOUT.toNanos()) {
+                throw new OutageException("The group has no committed offset for " + queue + " yet");
+            }
+            core.awaitChange(CHECK_INTERVAL);
+        }
+    }
+
+    /** {@return the outputs of the first database transaction whose position is above the offset; empty if none} */
+    List<StoredOutputs> outputsAfter(DatabaseTransaction<?, ?> transaction, long offset) {
+        long position = transaction.position().orElse(Long.MAX_VALUE);
+        return transaction
+                .outputsAfter(offset)
+                .map(row -> StoredOutputs.decode(row, group, id.topicPartition(), offset, position))
+                .orElse(List.of());
+    }
+
+    void finished(BufferedRecord record) {
+        firstApplied = Math.min(firstApplied, record.input.offset());
+        nextNumber = record.number() + 1;
+        next = record.input.offset() + 1;
+    }
+
+    /** {@return whether {@link #requireNoGap} needs a call of {@link #search} first} */
+    boolean needsSearch(long position, BufferedRecord record) {
+        return mayHaveGap(position, record) && !(searched.from() == position && searched.to() == record.input.offset());
+    }
+
+    private boolean mayHaveGap(long position, BufferedRecord record) {
+        boolean followsLastApplied = position == next && record.number() == nextNumber;
+        return position < record.input.offset() && !followsLastApplied;
+    }
+
+    /**
+     * Searches Kafka for records between the position in the database and this record. That can take long, so the
+     * caller must not have an open database transaction. Returns without a result if the lane gives up the partition.
+     */
+    void search(BrokerWait worker, long position, BufferedRecord record) {
+        long offset = record.input.offset();
+        try {
+            boolean found = worker.awaitBroker(() -> RecordSearch.contains(
+                    lane.settings.consumerProperties,
+                    queue.partition,
+                    position,
+                    offset,
+                    Timeouts.forQueries(lane.settings.producer.properties()),
+                    () -> core.isLeaving(queue),
+                    any -> true));
+            searched = new SearchedRange(position, offset, found);
+        } catch (CancellationException e) {
+            // The next owner of the partition repeats the search.
+        }
+    }
+
+    /** Checks that the database has applied all records before this one. Markers and aborted records do not count. */
+    void requireNoGap(DatabaseTransaction<?, ?> transaction, long position, BufferedRecord record) {
+        long offset = record.input.offset();
+        if (mayHaveGap(position, record) && searched.hasRecords()) {
+            String interceptor = lane.settings.consumerProperties.containsKey(ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG)
+                    ? ". A consumer interceptor that drops records also causes this error. In that case, first move its filter into the transform"
+                    : "";
+            throw mismatch(
+                    transaction,
+                    position,
+                    offset,
+                    "The offsets of the group were reset, or the database has lost commits" + interceptor,
+                    "apply the records in between and send their outputs, even if Kafka already has them",
+                    "skip them");
+        }
+    }
+
+    /** {@return the exception for a record that the database has applied, and whose outputs it has already deleted} */
+    RuntimeException alreadyCommitted(DatabaseTransaction<?, ?> transaction, long position, long offset) {
+        if (committedOffset().orElse(offset) > offset) {
+            return new OutageException("Another member has taken over " + queue + " and processed this record");
+        }
+        return mismatch(
+                transaction,
+                position,
+                offset,
+                "The offsets of the group were reset or have expired, or Kafka has lost records and reused their"
+                        + " offsets. If Kafka has lost records, do not skip any records",
+                "skip the records that the database has already applied",
+                "apply the records from this offset and send their outputs, even for a second time");
+    }
+
+    private ConfigException mismatch(
+            DatabaseTransaction<?, ?> transaction,
+            long position,
+            long offset,
+            String reason,
+            String advice,
+            String alternative) {
+        String unsent = outputsAfter(transaction, 0).stream()
+                .findFirst()
+                .map(stored -> "First check whether Kafka has the outputs of the offsets "
+                        + stored.offset() + " to " + (position - 1)
+                        + ", which the database still stores. If some are missing, change --to-offset in the next command to"
+                        + " the first input offset whose outputs are missing. ")
+                .orElse("");
+        return new ConfigException("For " + queue + ", the group " + group + " continues at offset " + offset
+                + ", but the database continues at offset " + position + ". " + reason
+                + ". Other partitions are probably affected too: compare their offsets with"
+                + " next_offset in the positions table before the next start. Do not move their offsets forward while"
+                + " the outputs table has rows for them, because Kafka may not have these outputs yet. "
+                + unsent + "To " + advice
+                + ", stop all instances and run `kafka-consumer-groups.sh --bootstrap-server HOST:PORT --group " + group
+                + " --topic " + id.topic() + ":"
+                + id.partition() + " --reset-offsets --to-offset " + position + " --execute`. To " + alternative
+                + ", run `" + database.resetCommand(group, id) + "`");
+    }
+
+    private Optional<Long> committedOffset() {
+        return Optional.ofNullable(cluster.committed(Set.of(queue.partition)).get(queue.partition))
+                .map(OffsetAndMetadata::offset);
+    }
+
+    /** Deletes the stored outputs that this lane has committed in Kafka, and all older ones. */
+    void deleteCommittedOutputs() {
+        long committed = Math.min(core.progress(queue).committed(), next);
+        if (committed > deleted) {
+            database.deleteOutputs(group, id, committed);
+            deleted = committed;
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package io.github.kafkatxn.processor.internal.transform;
+
+import io.github.kafkatxn.processor.DatabaseTransform;
+import io.github.kafkatxn.processor.StopReason;
+import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
+import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
+import io.github.kafkatxn.processor.internal.core.PartitionQueue;
+import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.kafka.common.config.ConfigException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * The partitions of a lane that have a {@link DatabaseTransform}. A separate thread deletes their committed outputs, so
+ * that Kafka transactions never wait for the database. Thread-safe.
+ */
+public final class DatabasePartitions {
+    private static final Logger LOG = ProcessorLog.LOGGER;
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
+    private static final int TABLE_CHECK_SECONDS = 5;
+    private final Map<PartitionQueue, DatabasePartition> partitions = new ConcurrentHashMap<>();
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private volatile @Nullable Thread cleaner;
+
+    /** The topics whose last cleanup has failed. Only the cleaner uses this. */
+    private Set<String> failingTopics = Set.of();
+
+    private final LaneContext lane;
+    private final SharedCore core;
+    private final AdminQueries cluster;
+    private final RecreatedTopicDetector detector;
+
+    public DatabasePartitions(
+            LaneContext lane, SharedCore core, AdminQueries cluster, RecreatedTopicDetector detector) {
+        this.lane = lane;
+        this.core = core;
+        this.cluster = cluster;
+        this.detector = detector;
+    }
+
+    /**
+     * {@return a future that is done when the lane may start} Each check has its own thread, because it can wait
+     * forever for a connection.
+     */
+    public CompletableFuture<?> checkTables() {
+        return CompletableFuture.allOf(lane.settings.routes.values().stream()
+                        .flatMap(route -> Stream.ofNullable(route.databaseTransform())
+                                .map(transform -> CompletableFuture.runAsync(
+                                        () -> checkTables(route.topic().name(), transform),
+                                        task -> LaneContext.daemon("kafka-txn-table-check " + lane, task))))
+                        .toArray(CompletableFuture<?>[]::new))
+                .orTimeout(TABLE_CHECK_SECONDS, TimeUnit.SECONDS);
+    }
+
+    private void checkTables(String topic, DatabaseTransform<?, ?> transform) {
+        try {
+            transform.checkTables();
+            lane.settings.renamedGroups.require(topic);
+        } catch (ConfigException e) {
+            lane.stop(StopReasons.of(StopReason.Kind.CONFIGURATION, String.valueOf(e.getMessage())));
+        } catch (RuntimeException e) {
+            LOG.warn("{}: starting without a check of the database tables: {}", lane, e.toString());
+        }
+    }
+
+    synchronized DatabasePartition of(PartitionQueue queue) {
+        if (cleaner == null) {
+            cleaner = LaneContext.daemon("kafka-txn-cleaner " + lane, this::cleanUntilClosed);
+        }
+        return partitions.computeIfAbsent(queue, absent -> new DatabasePartition(lane, core, cluster, detector, queue));
+    }
+
+    private void cleanUntilClosed() {
+        try {
+            boolean last = false;
+            while (!last) {
+                last = closed.await(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+                clean();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void clean() {
+        List<DatabasePartition> all = List.copyOf(partitions.values());
+        partitions.keySet().removeIf(core::isLost);
+        Set<String> failed = new HashSet<>();
+        for (DatabasePartition partition : all) {
+            // Each topic can have its own database. After a failure, skip the other partitions of that topic, because
+            // each would wait for a timeout.
+            if (!failed.contains(partition.id.topic()) && !clean(partition)) {
+                failed.add(partition.id.topic());
+            }
+        }
+        failingTopics = failed;
+    }
+
+    private boolean clean(DatabasePartition partition) {
+        try {
+            partition.deleteCommittedOutputs();
+            return true;
+        } catch (RuntimeException e) {
+            if (!failingTopics.contains(partition.id.topic())) {
+                LOG.warn(
+                        "{}: could not delete the committed outputs of the input topic {} from the database; trying again later: {}",
+                        lane,
+                        partition.id.topic(),
+                        e.getMessage());
+            }
+            return false;
+        }
+    }
+
+    /** Deletes the last outputs. If the timeout passes first, the next owner of the partition deletes them. */
+    public void close(Duration timeout) {
+        closed.countDown();
+        Thread thread = cleaner;
+        try {
+            if (thread != null) {
+                TimeUnit.NANOSECONDS.timedJoin(thread, timeout.toNanos());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

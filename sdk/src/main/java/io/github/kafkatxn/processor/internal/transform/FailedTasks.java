@@ -1,0 +1,138 @@
+package io.github.kafkatxn.processor.internal.transform;
+
+import io.github.kafkatxn.processor.StopReason;
+import io.github.kafkatxn.processor.TransformTimeoutException;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.FailureRules;
+import io.github.kafkatxn.processor.internal.core.Phase;
+import io.github.kafkatxn.processor.internal.core.Result;
+import io.github.kafkatxn.processor.internal.core.Task;
+import io.github.kafkatxn.processor.internal.core.Verdict;
+import io.github.kafkatxn.processor.internal.shell.BatchLog;
+import io.github.kafkatxn.processor.internal.shell.DeadLetter;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+
+/** Carries out the verdicts of the {@link FailureRules}, and reports them. Each method ends its task. Thread-safe. */
+final class FailedTasks {
+
+    private static final Logger LOG = ProcessorLog.LOGGER;
+
+    /** Above the default of maxAttempts, so that a record that becomes a dead letter causes only one warning. */
+    private static final int ATTEMPTS_BEFORE_WARNING = 5;
+
+    final FailureRules rules;
+    private final WarningLimiter warnings = new WarningLimiter();
+
+    private final LaneContext lane;
+    private final SharedCore core;
+    private final WaitReporter waits;
+    private final BatchLog batchLog;
+    private final Set<String> existingTopics;
+
+    FailedTasks(LaneContext lane, SharedCore core, WaitReporter waits, BatchLog batchLog, Set<String> existingTopics) {
+        this.lane = lane;
+        this.core = core;
+        this.waits = waits;
+        this.batchLog = batchLog;
+        this.existingTopics = existingTopics;
+        this.rules = new FailureRules(
+                lane.settings.maxAttempts,
+                lane.settings.deadLetterTopic != null,
+                exception -> lane.settings.outages.stream().anyMatch(predicate -> matches(predicate, exception)));
+    }
+
+    /**
+     * The first record of a task has failed.
+     *
+     * @param unreadable whether it could not be deserialized
+     */
+    void failed(Task task, Throwable failure, boolean unreadable) {
+        BufferedRecord record = task.first;
+        Throwable thrown = WrappedThrowable.unwrap(failure);
+        if (lane.isStopping()) {
+            // The application may have closed what the transform needs, for example its connection pool.
+            LOG.info("{}: {} has failed during the stop, and stays unprocessed: {}", lane, record, thrown.toString());
+            core.advanceTo(Phase.STOPPING);
+            core.tell(state -> state.abandon(task));
+            return;
+        }
+        Verdict verdict = rules.judge(record, task.history, thrown, unreadable);
+        if (verdict instanceof Verdict.GiveUp giveUp) {
+            writeDeadLetter(task, DeadLetter.create(lane, record, giveUp.failedAttempts(), thrown));
+            return;
+        }
+        if (verdict instanceof Verdict.TryAgain) {
+            logRetry(record, task.history.failedAttempts() + 1, thrown);
+            lane.notifyListeners(listener ->
+                    listener.onTransformRetry(lane.number, record.queue.partition, record.input.offset(), thrown));
+        }
+        Optional<StopReason> reason = core.decide(state -> state.failed(task, verdict, existingTopics, lane.now()));
+        if (verdict instanceof Verdict.Outage outage) {
+            waits.outage(record, outage.cause(), thrown);
+        } else {
+            waits.report();
+        }
+        reason.ifPresent(lane::stop);
+    }
+
+    private void writeDeadLetter(Task task, Result letter) {
+        if (lane.settings.route(task.first).usesDatabase()) {
+            core.tell(state -> state.storeDeadLetter(task, letter));
+        } else {
+            core.tell(state -> state.transformed(task, letter));
+        }
+    }
+
+    void batchFailed(Task task, Throwable failure) {
+        batchLog.failed(task.records, WrappedThrowable.unwrap(failure));
+        core.tell(state -> state.split(task, task.records));
+    }
+
+    /** A database transaction of several records was rolled back. This failure does not count as an attempt. */
+    void sharedTransactionFailed(Task task, List<BufferedRecord> suspects, Throwable thrown) {
+        String message =
+                "{}: {} has failed; the processor rolls back a database transaction of several records, and tries again";
+        Object what = suspects.size() == 1
+                ? "the transform for " + suspects.get(0)
+                : "the database commit of the records up to " + suspects.get(suspects.size() - 1);
+        if (thrown instanceof TransformTimeoutException && warnings.allows(message, lane.now())) {
+            LOG.warn(message, lane, what, thrown);
+        } else {
+            LOG.debug(message, lane, what, thrown);
+        }
+        core.tell(state -> state.split(task, suspects));
+    }
+
+    /** Warns if the record delays its partition for a noticeable time. */
+    private void logRetry(BufferedRecord record, int attempt, Throwable thrown) {
+        String message = "{}: the transform for {} has failed (attempt {} of {}); trying again";
+        boolean slow = thrown instanceof TransformTimeoutException || attempt >= ATTEMPTS_BEFORE_WARNING;
+        if (slow && warnings.allows(message, lane.now())) {
+            LOG.warn(message, lane, record, attempt, lane.settings.maxAttempts, thrown);
+        } else {
+            LOG.debug(message, lane, record, attempt, lane.settings.maxAttempts, thrown);
+        }
+    }
+
+    private boolean matches(Predicate<Throwable> outage, Throwable exception) {
+        try {
+            return outage.test(exception);
+        } catch (Exception e) {
+            if (warnings.allows("predicate", lane.now())) {
+                LOG.warn(
+                        "{}: a predicate of outage(...) has thrown an exception; treating its result as false",
+                        lane,
+                        e);
+            }
+            return false;
+        }
+    }
+}

@@ -1,0 +1,129 @@
+package io.github.kafkatxn.processor.internal.transform;
+
+import io.github.kafkatxn.internal.serde.TopicSerdes;
+import io.github.kafkatxn.processor.TransformTimeoutException;
+import io.github.kafkatxn.processor.internal.cluster.OutputTopics;
+import io.github.kafkatxn.processor.internal.cluster.TopicLimits;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.FailureRules;
+import io.github.kafkatxn.processor.internal.core.History;
+import io.github.kafkatxn.processor.internal.core.Result;
+import io.github.kafkatxn.processor.internal.settings.TopicTransform;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.transform.WorkerStatus.Call;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+/** Calls the serdes and the transforms of the application for one worker. */
+final class TransformCaller implements AutoCloseable {
+
+    /**
+     * The result of one call of a transform.
+     *
+     * @param result complete if there is no failure
+     * @param failure why the attempt has failed, or null
+     * @param unreadable whether a deserializer has caused the failure
+     * @param needed false if the lane has interrupted the attempt, because it stops or has lost the record
+     */
+    record Attempt(Result result, @Nullable Exception failure, boolean unreadable, boolean needed) {}
+
+    private final TopicSerdes inputSerdes;
+    private final TopicSerdes outputSerdes;
+
+    private final LaneContext lane;
+    private final WorkerStatus status;
+    private final FailureRules rules;
+    private final OutputTopics outputTopics;
+    private final TopicLimits topicLimits;
+
+    TransformCaller(
+            LaneContext lane,
+            WorkerStatus status,
+            FailureRules rules,
+            OutputTopics outputTopics,
+            TopicLimits topicLimits) {
+        this.lane = lane;
+        this.status = status;
+        this.rules = rules;
+        this.outputTopics = outputTopics;
+        this.topicLimits = topicLimits;
+        Map<String, Object> consumer = lane.settings.consumerProperties;
+        Map<String, Object> producer = lane.settings.producer.properties();
+        this.inputSerdes = new TopicSerdes("the processor", consumer, producer);
+        this.outputSerdes = new TopicSerdes("the processor", producer, consumer);
+    }
+
+    /** Deserializes the input and calls the application. Only during this call may the lane interrupt the worker. */
+    <K, V> Attempt attempt(TopicTransform<K, V> route, List<BufferedRecord> records, History history, long now) {
+        BufferedRecord last = records.get(records.size() - 1);
+        CollectedOutputs outputs =
+                new CollectedOutputs(lane, outputSerdes, outputTopics, status, last, records.size() > 1);
+        Exception thrown = null;
+        boolean unreadable = true;
+        status.beginCall(last, now);
+        try {
+            TopicSerdes.OfTopic<K, V> serde = inputSerdes.of(route.topic());
+            if (route.transform() != null) {
+                ConsumerRecord<K, V> input = serde.read(last.input);
+                unreadable = false;
+                route.transform().transform(input, outputs);
+            } else {
+                List<ConsumerRecord<K, V>> input = new ArrayList<>();
+                for (BufferedRecord record : records) {
+                    input.add(serde.read(record.input));
+                }
+                unreadable = false;
+                Objects.requireNonNull(route.batchTransform()).transform(input, outputs);
+            }
+        } catch (Throwable e) {
+            thrown = asException(e);
+        }
+        Call end = status.endCall();
+        // A library may have left the flag set, which must not affect the next record.
+        boolean interrupted = Thread.interrupted();
+        Throwable missing = outputs.close();
+        if (missing instanceof Error error) {
+            throw error;
+        }
+        if (missing != null) {
+            thrown = asException(thrown == null ? missing : rules.decisive(missing, thrown));
+        }
+        if (end == Call.TOO_SLOW) {
+            // A deserializer may have waited for another system, such as a schema registry.
+            unreadable = false;
+            Exception late = new TransformTimeoutException(lane.settings.transformTimeout);
+            late.addSuppressed(thrown == null ? new InterruptedException() : thrown);
+            thrown = late;
+        } else if (interrupted && thrown == null && lane.settings.threadFactory != null && !history.wasInterrupted()) {
+            // The application that provides the threadFactory may have interrupted the transform, which has then
+            // omitted some outputs.
+            thrown = new InterruptedException("the transform has returned with the interrupt flag set");
+        }
+        if (thrown == null && end != Call.NOT_NEEDED && topicLimits.needsCheck(last)) {
+            thrown = status.awaitBroker(() -> topicLimits.violation(last, outputs.records()));
+        }
+        return new Attempt(
+                new Result(outputs.records(), outputs.bytes(), null), thrown, unreadable, end != Call.NOT_NEEDED);
+    }
+
+    /** Rethrows an {@link Error}. */
+    private static Exception asException(Throwable thrown) {
+        if (thrown instanceof Error error) {
+            throw error;
+        }
+        return thrown instanceof Exception exception ? exception : new WrappedThrowable(thrown);
+    }
+
+    @Override
+    public void close() {
+        try {
+            outputSerdes.close();
+        } finally {
+            inputSerdes.close();
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package io.github.kafkatxn.processor.internal.transform;
+
+import io.github.kafkatxn.processor.internal.core.Phase;
+import io.github.kafkatxn.processor.internal.core.Result;
+import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.core.Task;
+import io.github.kafkatxn.processor.internal.settings.TopicTransform;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+
+/** Runs transforms, one at a time, until the lane ends. A lane has as many workers as {@code parallelism} says. */
+public final class TransformWorker {
+    private final LaneContext lane;
+    private final SharedCore core;
+    private final WorkerStatus status;
+    private final TransformCaller caller;
+    private final FailedTasks failures;
+    private final WaitReporter waits;
+    private final DatabasePartitions databases;
+
+    TransformWorker(
+            LaneContext lane,
+            SharedCore core,
+            WorkerStatus status,
+            TransformCaller caller,
+            FailedTasks failures,
+            WaitReporter waits,
+            DatabasePartitions databases) {
+        this.lane = lane;
+        this.core = core;
+        this.status = status;
+        this.caller = caller;
+        this.failures = failures;
+        this.waits = waits;
+        this.databases = databases;
+    }
+
+    public void run() throws InterruptedException {
+        status.attach();
+        try (caller) {
+            for (Task task = core.take(); task != null; task = core.take()) {
+                runOrStop(task);
+            }
+        }
+    }
+
+    private void runOrStop(Task task) {
+        TopicTransform<?, ?> route = lane.settings.route(task.first);
+        try {
+            reportWaits(task);
+            if (route.usesDatabase()) {
+                applyToDatabase(route, task);
+            } else {
+                transform(route, task);
+            }
+            reportWaits(task);
+        } catch (RuntimeException | Error e) {
+            core.advanceTo(Phase.STOPPING);
+            WorkerStatus.Activity seen = status.activity();
+            status.endDatabaseTransaction();
+            status.endCall();
+            core.tell(state -> state.abandon(task));
+            lane.stop(StopReasons.unexpected(
+                    "the transform for " + route.inputOf(seen == null ? task.last() : seen.record()), e));
+        }
+    }
+
+    private void reportWaits(Task task) {
+        if (task.isRetry) {
+            waits.report();
+        }
+    }
+
+    private void applyToDatabase(TopicTransform<?, ?> route, Task task) {
+        status.beginDatabaseTransaction(task);
+        new DatabaseBatch<>(lane, core, status, caller, failures, route, task).run(databases);
+        // A callback of the database transaction may have left the interrupt flag set.
+        Thread.interrupted();
+        status.endDatabaseTransaction();
+    }
+
+    private void transform(TopicTransform<?, ?> route, Task task) {
+        Throwable rejection = task.history.rejection();
+        if (rejection != null) {
+            failures.failed(task, rejection, false);
+            return;
+        }
+        TransformCaller.Attempt attempt = caller.attempt(route, task.records, task.history, task.startedAt);
+        Exception thrown = attempt.failure();
+        if (!attempt.needed()) {
+            core.tell(state -> state.abandon(task));
+        } else if (thrown == null) {
+            Result result = attempt.result();
+            core.tell(state -> state.transformed(task, result));
+        } else if (task.records.size() > 1) {
+            failures.batchFailed(task, thrown);
+        } else {
+            failures.failed(task, thrown, attempt.unreadable());
+        }
+    }
+}

@@ -1,0 +1,55 @@
+package io.github.kafkatxn.processor.internal.transform;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.LaneCore;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import java.time.Duration;
+import java.util.OptionalLong;
+
+/** Reports outages and the number of waiting records. Its monitor makes the listeners receive them in order. */
+final class WaitReporter {
+    @GuardedBy("this")
+    private final OutageLog log;
+
+    @GuardedBy("this")
+    private OptionalLong outageSince = OptionalLong.empty();
+
+    @GuardedBy("this")
+    private int reportedRecords;
+
+    private final LaneContext lane;
+    private final SharedCore core;
+
+    WaitReporter(LaneContext lane, SharedCore core) {
+        this.lane = lane;
+        this.core = core;
+        this.log = new OutageLog(lane, record -> core.ask(state -> state.outageSince(record)));
+    }
+
+    /** The core has learnt that an attempt has failed because of an outage. */
+    synchronized void outage(BufferedRecord record, Throwable cause, Throwable thrown) {
+        log.failed(record, cause, thrown);
+        if (outageSince.isEmpty()) {
+            outageSince = OptionalLong.of(lane.now());
+            lane.notifyListeners(listener -> listener.onOutageStarted(lane.number, cause));
+        }
+        report();
+    }
+
+    /** Reports what has changed in the core. */
+    synchronized void report() {
+        int records = core.ask(LaneCore::delayedRecords);
+        if (records != reportedRecords) {
+            reportedRecords = records;
+            lane.notifyListeners(listener -> listener.onWaitingRecords(lane.number, records));
+        }
+        if (outageSince.isPresent() && !core.ask(LaneCore::hasOutage)) {
+            Duration duration = Duration.ofNanos(lane.now() - outageSince.getAsLong());
+            outageSince = OptionalLong.empty();
+            log.ended(duration);
+            lane.notifyListeners(listener -> listener.onOutageEnded(lane.number, duration));
+        }
+    }
+}

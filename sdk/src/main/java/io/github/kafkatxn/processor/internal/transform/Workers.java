@@ -1,0 +1,119 @@
+package io.github.kafkatxn.processor.internal.transform;
+
+import io.github.kafkatxn.processor.internal.cluster.OutputTopics;
+import io.github.kafkatxn.processor.internal.cluster.TopicLimits;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.PartitionQueue;
+import io.github.kafkatxn.processor.internal.shell.BatchLog;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import io.github.kafkatxn.processor.internal.transform.WorkerStatus.Activity;
+import io.github.kafkatxn.processor.internal.transform.WorkerStatus.Call;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import org.slf4j.Logger;
+
+/** Creates the workers of a lane, and interrupts them. Only the thread of the lane uses it. */
+public final class Workers {
+
+    private static final Logger LOG = ProcessorLog.LOGGER;
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(5);
+
+    private final List<WorkerStatus> workers = new ArrayList<>();
+    private final Watchdog watchdog;
+    private final WaitReporter waits;
+    private final FailedTasks failures;
+
+    private final LaneContext lane;
+    private final SharedCore core;
+    private final OutputTopics outputTopics;
+    private final TopicLimits topicLimits;
+    private final DatabasePartitions databases;
+
+    public Workers(
+            LaneContext lane,
+            SharedCore core,
+            OutputTopics outputTopics,
+            TopicLimits topicLimits,
+            DatabasePartitions databases,
+            BatchLog batchLog) {
+        this.lane = lane;
+        this.core = core;
+        this.outputTopics = outputTopics;
+        this.topicLimits = topicLimits;
+        this.databases = databases;
+        this.watchdog = new Watchdog(lane);
+        this.waits = new WaitReporter(lane, core);
+        this.failures = new FailedTasks(lane, core, waits, batchLog, outputTopics.existing());
+    }
+
+    /** {@return a new worker, which needs a thread} */
+    public TransformWorker add() {
+        WorkerStatus status = new WorkerStatus(lane.clock);
+        workers.add(status);
+        TransformCaller caller = new TransformCaller(lane, status, failures.rules, outputTopics, topicLimits);
+        return new TransformWorker(lane, core, status, caller, failures, waits, databases);
+    }
+
+    /** Interrupts the transforms that take too long. */
+    public void checkTimes() {
+        workers.forEach(watchdog::check);
+    }
+
+    /** Removes partitions from the lane. First waits up to the limit for their transforms and commits. */
+    public void release(Collection<PartitionQueue> queues, Duration limit) throws InterruptedException {
+        core.tell(state -> state.leave(queues));
+        long end = lane.now() + limit.toNanos();
+        while (lane.now() < end
+                && !lane.stop.isPast(0.5)
+                && core.ask(state -> queues.stream().anyMatch(state::isWorkingOn))) {
+            checkTimes();
+            core.awaitChange(CHECK_INTERVAL);
+        }
+        core.tell(state -> state.remove(queues));
+        for (WorkerStatus worker : workers) {
+            Activity seen = worker.activity();
+            if (seen != null && queues.contains(seen.record().queue) && worker.interrupt(seen, Call.NOT_NEEDED)) {
+                LOG.warn(
+                        "{}: interrupting the transform for {}, because this member no longer owns {}",
+                        lane,
+                        seen.record(),
+                        lane.settings.shareGroup ? "the record" : "the partition");
+            }
+        }
+        waits.report();
+    }
+
+    /** Interrupts the transforms for which a stop cannot wait any longer. */
+    public void interruptAll() {
+        for (WorkerStatus worker : workers) {
+            Activity seen = worker.activity();
+            if (seen == null) {
+                continue;
+            }
+            BufferedRecord record = seen.record();
+            if (worker.interrupt(seen, Call.NOT_NEEDED)) {
+                LOG.warn(
+                        "{}: interrupting the transform for {}, which still runs after half of the shutdown "
+                                + "timeout. Another instance or the next start processes the record again",
+                        lane,
+                        record);
+            } else if (!core.isLost(record.queue) && lane.stop.isPast(0.5)) {
+                LOG.warn(
+                        "{}: the thread that processes {} has not finished within half of the shutdown timeout."
+                                + " The stack trace shows where the thread waits",
+                        lane,
+                        record,
+                        worker.stackTrace());
+            }
+        }
+    }
+
+    /** Reports that no record waits any more, even if an outage lasts. The core must be closed. */
+    public void close() {
+        waits.report();
+    }
+}

@@ -1,0 +1,106 @@
+package io.github.kafkatxn.processor.internal;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMembers;
+import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
+
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
+import io.github.kafkatxn.processor.internal.shell.Clock;
+
+/** Keeps the core free of side effects, and the parts of the engine apart. */
+@AnalyzeClasses(packages = "io.github.kafkatxn", importOptions = DoNotIncludeTests.class)
+class EngineArchitectureTest {
+    private static final String API = "io.github.kafkatxn.processor";
+    private static final String ENGINE = API + ".internal";
+    private static final String CORE = ENGINE + ".core";
+
+    @ArchTest
+    static final ArchRule partsOnlyUseLowerParts = layeredArchitecture()
+            .consideringOnlyDependenciesInAnyPackage(ENGINE + "..")
+            .layer("lane")
+            .definedBy(ENGINE)
+            .layer("input")
+            .definedBy(ENGINE + ".input")
+            .layer("transform")
+            .definedBy(ENGINE + ".transform")
+            .layer("commit")
+            .definedBy(ENGINE + ".commit")
+            .layer("cluster")
+            .definedBy(ENGINE + ".cluster")
+            .layer("shell")
+            .definedBy(ENGINE + ".shell")
+            .layer("settings")
+            .definedBy(ENGINE + ".settings")
+            .layer("core")
+            .definedBy(CORE)
+            .whereLayer("lane")
+            .mayNotBeAccessedByAnyLayer()
+            .whereLayer("input")
+            .mayOnlyBeAccessedByLayers("lane")
+            .whereLayer("transform")
+            .mayOnlyBeAccessedByLayers("lane")
+            .whereLayer("commit")
+            .mayOnlyBeAccessedByLayers("lane")
+            .whereLayer("shell")
+            .mayOnlyAccessLayers("settings", "core")
+            .whereLayer("settings")
+            .mayOnlyAccessLayers("core")
+            .whereLayer("core")
+            .mayNotAccessAnyLayer();
+
+    @ArchTest
+    static final ArchRule onlyProcessorsAndTheirBuilderKnowTheEngine = noClasses()
+            .that()
+            .resideOutsideOfPackage(ENGINE + "..")
+            .and()
+            .haveNameNotMatching(".*\\.(\\w*Processor|ProcessorBuilder)")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage(ENGINE + "..");
+
+    @ArchTest
+    static final ArchRule theCoreUsesOnlyValues = classes()
+            .that()
+            .resideInAPackage(CORE)
+            .should()
+            .onlyDependOnClassesThat()
+            .haveNameMatching(String.join(
+                    "|",
+                    "\\[.*",
+                    ".*Exception",
+                    "java\\.lang\\.(?!Thread|System|Runtime)\\w+",
+                    "java\\.util\\.(function\\.|stream\\.|regex\\.|random\\.)?(?!Timer|Date|Random$)[\\w$]+",
+                    "java\\.time\\.Duration",
+                    "org\\.jspecify\\..*",
+                    "org\\.apache\\.kafka\\..*\\.(ConsumerRecord|ProducerRecord|OffsetAndMetadata|TopicPartition|Uuid|Headers?)",
+                    "io\\.github\\.kafkatxn\\.(result\\..*|.*\\.(StopReason.*|TransformOrder|Causes|ErrorBuilder))",
+                    CORE + "\\..*"));
+
+    @ArchTest
+    static final ArchRule theCoreHasNoSynchronization = noMembers()
+            .that()
+            .areDeclaredInClassesThat()
+            .resideInAPackage(CORE)
+            .and()
+            .doNotHaveModifier(JavaModifier.SYNTHETIC)
+            .should()
+            .haveModifier(JavaModifier.SYNCHRONIZED)
+            .orShould()
+            .haveModifier(JavaModifier.VOLATILE);
+
+    @ArchTest
+    static final ArchRule thereIsOneClock = noClasses()
+            .that()
+            .resideInAPackage(API + "..")
+            .and()
+            .areNotAssignableTo(Clock.class)
+            .should()
+            .callMethod(System.class, "nanoTime")
+            .orShould()
+            .callMethod(System.class, "currentTimeMillis");
+}

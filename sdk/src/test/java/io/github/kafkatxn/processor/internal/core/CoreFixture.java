@@ -1,0 +1,132 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.processor.StopReason;
+import io.github.kafkatxn.processor.TransformOrder;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+
+/** Steps a core by hand. */
+@SuppressWarnings("StaticAssignmentOfThrowable") // These exceptions are values; no code throws them.
+abstract class CoreFixture {
+    static final long HEAP = 1L << 30;
+    static final Exception FAILURE = new IllegalStateException("failure");
+    static final Verdict OUTAGE = new Verdict.Outage(FAILURE);
+    static final Verdict AGAIN = new Verdict.TryAgain(Duration.ZERO);
+
+    LaneCore core = newCore(1);
+    long now = Duration.ofDays(1).toNanos();
+    private int partitions;
+
+    static LaneCore newCore(int workers) {
+        return new LaneCore(
+                new CoreSettings(
+                        workers,
+                        true,
+                        Duration.ofMillis(10),
+                        Duration.ofSeconds(10),
+                        Duration.ofSeconds(5),
+                        Duration.ofHours(1)),
+                HEAP,
+                new SplittableRandom(1));
+    }
+
+    static long millis(long millis) {
+        return Duration.ofMillis(millis).toNanos();
+    }
+
+    static Result outputs(int bytes) {
+        return new Result(List.of(), bytes, null);
+    }
+
+    PartitionQueue assign() {
+        return assign("in", PartitionRules.ofRecords(TransformOrder.KEY));
+    }
+
+    PartitionQueue assign(String topic, PartitionRules rules) {
+        PartitionQueue queue = new PartitionQueue(new TopicPartition(topic, partitions++), null, rules);
+        core.assigned(queue);
+        return queue;
+    }
+
+    List<BufferedRecord> poll(PartitionQueue queue, int count) {
+        return poll(queue, count, null, null);
+    }
+
+    /** The records have no serialized sizes, like those that an interceptor creates. */
+    List<BufferedRecord> poll(PartitionQueue queue, int count, byte[] key, byte[] value) {
+        long from = core.progress(queue).received();
+        List<BufferedRecord> records = LongStream.range(from, from + count)
+                .mapToObj(offset -> new BufferedRecord(queue, new ConsumerRecord<>("in", 0, offset, key, value)))
+                .toList();
+        core.polled(queue, records, new OffsetAndMetadata(from + count), now);
+        return records;
+    }
+
+    /** {@return the records of the next task, which succeeds; none if there is no task} */
+    List<BufferedRecord> transformNext() {
+        Task task = core.nextTask(now);
+        if (task == null) {
+            return List.of();
+        }
+        core.transformed(task, outputs(1));
+        return task.records;
+    }
+
+    List<BufferedRecord> transformAll() {
+        return Stream.generate(this::transformNext)
+                .takeWhile(records -> !records.isEmpty())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    /** Waits for the next task, and lets it fail after this time. */
+    Optional<StopReason> failNext(Verdict verdict, long takesMillis) {
+        Task task = core.nextTask(now);
+        if (task == null) {
+            now = core.nextTaskAt();
+            task = core.nextTask(now);
+        }
+        now += millis(takesMillis);
+        return core.failed(task, verdict, Set.of("created"), now);
+    }
+
+    TransactionContents begin() {
+        int producer = core.turnAt(0) <= now ? 0 : 1;
+        assertThat(core.takeTurn(producer, now)).as("a producer has work").isTrue();
+        return core.begin(producer, core.timeFactor(), now);
+    }
+
+    /** Fills a transaction until it ends, and lets time pass while it waits. */
+    TransactionContents fill() {
+        TransactionContents transaction = begin();
+        for (SendStep step = core.nextStep(transaction, now);
+                !(step instanceof SendStep.End);
+                step = core.nextStep(transaction, now)) {
+            now = step instanceof SendStep.Wait wait ? wait.until() : now;
+        }
+        return transaction;
+    }
+
+    TransactionContents commit() {
+        return commit(0, 0);
+    }
+
+    TransactionContents commit(long flushMillis, long commitMillis) {
+        TransactionContents transaction = fill();
+        now += millis(flushMillis);
+        assertThat(core.handOver(transaction, now - millis(flushMillis), now)).isTrue();
+        now += millis(commitMillis);
+        core.committed(transaction, now);
+        return transaction;
+    }
+}

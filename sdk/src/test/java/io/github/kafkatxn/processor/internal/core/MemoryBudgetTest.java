@@ -1,0 +1,116 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.processor.TransformOrder;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.junit.jupiter.api.Test;
+
+class MemoryBudgetTest extends CoreFixture {
+    private static final int PARTITIONS = 100;
+
+    private final PartitionQueue empty = assign();
+    private final PartitionQueue ofOtherTopic = assign("other", PartitionRules.ofRecords(TransformOrder.KEY));
+
+    @Test
+    void largeRecordsPauseAllPartitionsUntilTheirOwnTurnOutToBeSlow() {
+        PartitionQueue last = addRecordToEachPartition(1 << 20);
+        now += millis(1_000);
+        assertThat(core.fullPartitions(now)).contains(empty, last);
+
+        assertThat(core.fullPartitions(now + 1)).contains(last).doesNotContain(empty);
+    }
+
+    @Test
+    void slowPartitionsThatNeedAThirdOfTheHeapPauseOnlyTheirTopic() {
+        PartitionQueue last = addRecordToEachPartition(HEAP / PARTITIONS / 3);
+
+        assertThat(core.fullPartitions(now + millis(2_000)))
+                .contains(empty, last)
+                .doesNotContain(ofOtherTopic);
+    }
+
+    @Test
+    void slowPartitionsPauseAllTopicsBeforeTheHeapIsFull() {
+        PartitionQueue last = addRecordToEachPartition(HEAP / PARTITIONS / 2);
+
+        assertThat(core.fullPartitions(now + millis(2_000))).contains(empty, last, ofOtherTopic);
+    }
+
+    @Test
+    void aLaneUsesLessMemoryAfterOtherProcessorsHaveStarted() {
+        PartitionQueue last = addRecordToEachPartition(100_000);
+        assertThat(core.fullPartitions(now)).isEmpty();
+
+        core.setHeap(HEAP / 1_000);
+
+        assertThat(core.fullPartitions(now)).contains(empty, last);
+    }
+
+    @Test
+    void theNumberOfRecordsIsLimitedToo() {
+        poll(ofOtherTopic, 50_000);
+        assertThat(core.fullPartitions(now)).isEmpty();
+        assertThat(core.fullPartitions(now + millis(2_000))).containsExactly(ofOtherTopic);
+
+        poll(ofOtherTopic, 1);
+
+        assertThat(core.fullPartitions(now)).contains(empty, ofOtherTopic);
+    }
+
+    @Test
+    void keysAndHeadersCount() {
+        var input = new ConsumerRecord<>("in", 0, 0, new byte[1_000], new byte[10_000]);
+        input.headers().add("name", new byte[100_000]);
+
+        assertThat(new BufferedRecord(empty, input).size).isEqualTo(111_304);
+    }
+
+    @Test
+    void outputsCountUntilTheirCommitAndHoldBackOnlyTheirPartition() {
+        List<BufferedRecord> records = poll(empty, 2);
+        core.transformed(core.nextTask(now), outputs(40 << 20));
+        TransactionContents sent = fill();
+        List<BufferedRecord> others = poll(ofOtherTopic, 2);
+        assertThat(transformAll()).isEqualTo(others);
+
+        core.handOver(sent, now, now);
+        core.committed(sent, now);
+
+        assertThat(transformAll()).containsExactly(records.get(1));
+    }
+
+    @Test
+    void aRetryWaitsForMemoryUnlessItIsTheOldestRecord() {
+        List<BufferedRecord> records = poll(empty, 3);
+        failNext(new Verdict.TryAgain(Duration.ofMillis(20)), 0);
+        failNext(new Verdict.TryAgain(Duration.ofMillis(10)), 0);
+        core.transformed(core.nextTask(now), outputs(40 << 20));
+        now += millis(20);
+
+        assertThat(transformAll()).containsExactly(records.get(0));
+    }
+
+    @Test
+    void transformsContinueWhenTheLaneGetsMoreOfTheHeap() {
+        core.setHeap(1 << 20);
+        poll(empty, 2);
+        core.transformed(core.nextTask(now), outputs(1 << 20));
+        assertThat(transformAll()).isEmpty();
+
+        core.setHeap(HEAP);
+
+        assertThat(transformAll()).hasSize(1);
+    }
+
+    private PartitionQueue addRecordToEachPartition(long size) {
+        byte[] value = new byte[(int) size];
+        List<PartitionQueue> queues =
+                Stream.generate(this::assign).limit(PARTITIONS).toList();
+        queues.forEach(queue -> poll(queue, 1, null, value));
+        return queues.get(0);
+    }
+}

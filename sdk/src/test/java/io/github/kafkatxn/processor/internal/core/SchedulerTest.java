@@ -1,0 +1,116 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.processor.TransformOrder;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class SchedulerTest extends CoreFixture {
+    private static final byte[] KEY = {1};
+
+    @ParameterizedTest
+    @CsvSource({"4, true", "5, false"})
+    void onlyTheFirstRetriesOfASlowRecordPrecedeOtherRecords(int failedAttempts, boolean precedes) {
+        BufferedRecord failing = failSlowly(failedAttempts);
+        BufferedRecord other = poll(assign(), 1).get(0);
+
+        assertThat(transformAll()).isEqualTo(precedes ? List.of(failing, other) : List.of(other, failing));
+    }
+
+    @Test
+    void aSlowLateAttemptDoesNotDelayTheFirstRetryOfAnotherRecord() {
+        failSlowly(5);
+        BufferedRecord early = poll(assign(), 2).get(0);
+        failNext(AGAIN, 0);
+
+        assertThat(core.delayedRecords()).isEqualTo(2);
+        assertThat(transformNext()).containsExactly(early);
+    }
+
+    @Test
+    void afterASlowAttemptDuringAnOutageOtherPartitionsGetAsMuchTime() {
+        core = newCore(2);
+        List<BufferedRecord> waiting = poll(assign(), 1);
+        failNext(OUTAGE, 10_000);
+        poll(assign(), 2);
+
+        now += millis(4_999);
+        assertThat(transformNext()).isNotEqualTo(waiting);
+        now += millis(1);
+        assertThat(transformNext()).isEqualTo(waiting);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 0, 250", "1, 5, 3", "1, 11, 1", "2, 0, 1"})
+    void partitionsTakeTurns(int workers, long millisPerRecord, int recordsPerTurn) {
+        core = newCore(workers);
+        poll(assign(), 1_000);
+        List<BufferedRecord> other = poll(assign(), 1);
+
+        for (int i = 0; i < recordsPerTurn; i++) {
+            assertThat(transformNext()).isNotEqualTo(other);
+            now += millis(millisPerRecord);
+        }
+
+        assertThat(transformNext()).isEqualTo(other);
+    }
+
+    @Test
+    void aPartitionWaitsForEachRecordThatAnOutageHasFailed() {
+        core = newCore(2);
+        List<BufferedRecord> records = poll(assign(), 3);
+        Task first = core.nextTask(now);
+        Task second = core.nextTask(now);
+        core.failed(first, OUTAGE, Set.of(), now);
+        now += millis(1_000);
+        core.failed(second, OUTAGE, Set.of(), now);
+
+        assertThat(transformAll()).containsExactly(records.get(0));
+        assertThat(core.hasOutage()).isTrue();
+        assertThat(core.outageSince(records.get(1))).hasValue(now);
+    }
+
+    @Test
+    void aRecordWithARejectedOutputWaitsForARunningTransformOfItsKeyAndPrecedesLaterOnes() {
+        core = newCore(2);
+        List<BufferedRecord> records = poll(assign(), 3, KEY, null);
+        transformNext();
+        Task running = core.nextTask(now);
+        TransactionContents transaction = fill();
+
+        core.rejected(transaction, records.get(0), FAILURE);
+
+        assertThat(core.handOver(transaction, now, now)).isFalse();
+        assertThat(core.nextTask(now)).isNull();
+        core.failed(running, AGAIN, Set.of(), now);
+        assertThat(transformAll()).isEqualTo(records);
+    }
+
+    @Test
+    void recordsFormABatchAgainAfterAnOutageButOnlyOnce() {
+        poll(assign("in", PartitionRules.ofBatches(TransformOrder.KEY)), 300);
+        for (int round = 0; round < 2; round++) {
+            Task batch = core.nextTask(now);
+            assertThat(batch.records).hasSize(250);
+            core.split(batch, batch.records);
+            failNext(OUTAGE, 0);
+            now += millis(1_000);
+            assertThat(transformNext()).hasSize(1);
+        }
+
+        assertThat(transformNext()).hasSize(1);
+    }
+
+    private BufferedRecord failSlowly(int attempts) {
+        BufferedRecord record = poll(assign(), 1).get(0);
+        for (int i = 0; i < attempts; i++) {
+            failNext(AGAIN, 60_000);
+        }
+        now += millis(1_000);
+        return record;
+    }
+}

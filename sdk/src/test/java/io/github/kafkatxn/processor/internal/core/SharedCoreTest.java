@@ -1,0 +1,58 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.github.kafkatxn.processor.internal.shell.Clock;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class SharedCoreTest extends CoreFixture {
+    private final Clock clock = Clock.system();
+
+    @Test
+    void nothingCommitsAfterAnEventThatWasAppliedInPart() throws InterruptedException {
+        SharedCore shared = new SharedCore(core, clock);
+        poll(assign(), 2);
+        transformNext();
+        TransactionContents open = fill();
+        Error fullHeap = new OutOfMemoryError();
+
+        assertThatThrownBy(() -> shared.tell(state -> {
+                    throw fullHeap;
+                }))
+                .isSameAs(fullHeap);
+
+        assertThat(shared.damage()).isSameAs(fullHeap);
+        assertThat(shared.awaitTurn(1)).isFalse();
+        core.advanceTo(Phase.STOPPING);
+        assertThat(core.handOver(open, now, now)).isFalse();
+        assertThat(core.nextTask(now)).isNull();
+    }
+
+    @Test
+    void onePollWakesAsManyWorkersAsItHasRecordsAndTheCloseWakesTheRest() throws InterruptedException {
+        core = newCore(5);
+        SharedCore shared = new SharedCore(core, clock);
+        BlockingQueue<Boolean> gotTask = new LinkedBlockingQueue<>();
+        for (int i = 0; i < 5; i++) {
+            Thread worker = LaneContext.daemon("worker", new FutureTask<>(() -> gotTask.add(shared.take() != null)));
+            while (worker.isAlive() && worker.getState() != Thread.State.WAITING) {
+                Thread.onSpinWait();
+            }
+        }
+
+        shared.tell(state -> poll(assign(), 3));
+        assertThat(List.of(gotTask.take(), gotTask.take(), gotTask.take())).containsOnly(true);
+
+        shared.advanceTo(Phase.CLOSED);
+        assertThat(List.of(gotTask.take(), gotTask.take())).containsOnly(false);
+    }
+}

@@ -1,0 +1,91 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.processor.StopReason;
+import io.github.kafkatxn.processor.StopReason.Kind;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class WaitingRecordsTest extends CoreFixture {
+    private final PartitionQueue queue = assign();
+    private final BufferedRecord record = poll(queue, 1).get(0);
+
+    @Test
+    void theDelayDuringAnOutageDoublesUpToTwoSeconds() {
+        for (long longest : new long[] {50, 100, 200, 400, 800, 1_600, 2_000, 2_000}) {
+            assertThat(delayAfter(OUTAGE)).isBetween(millis(longest / 2), millis(longest));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void resumingStartsTheWaitForAnOutageAgainOnlyAfterAPause(boolean paused) {
+        failNext(OUTAGE, 0);
+        now += millis(3_600_001);
+        core.setPaused(paused, now);
+        assertThat(core.isPaused()).isEqualTo(paused);
+        core.setPaused(false, now);
+
+        assertThat(failNext(OUTAGE, 0).map(StopReason::kind).orElse(null)).isEqualTo(paused ? null : Kind.GAVE_UP);
+        assertThat(core.isLeaving(queue)).isEqualTo(!paused);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a, a, true", "a, b, true", "created, b, false", "created, created, true"})
+    void aRecordWaitsAMinuteForATopicAndAnotherMinuteOnlyIfThatTopicWasCreated(
+            String first, String second, boolean stops) {
+        assertThat(failNext(new Verdict.Outage(new MissingTopicException(first, null)), 0))
+                .isEmpty();
+
+        Optional<StopReason> reason = failNext(new Verdict.Outage(new MissingTopicException(second, null)), 60_000);
+
+        assertThat(reason.map(StopReason::kind).orElse(null)).isEqualTo(stops ? Kind.CONFIGURATION : null);
+    }
+
+    @Test
+    void theThirdAttemptWaitsLongerUntilSuchAWaitHasNotHelped() {
+        assertThat(List.of(delayAfter(AGAIN), delayAfter(AGAIN))).containsExactly(0L, millis(300));
+        now += millis(300);
+        core.transformed(core.nextTask(now), new Result(List.of(), 0, FAILURE));
+        poll(queue, 1);
+
+        assertThat(List.of(delayAfter(AGAIN), delayAfter(AGAIN))).containsExactly(0L, 0L);
+    }
+
+    @Test
+    void theThirdAttemptDoesNotWaitLongerIfAnotherRecordHasSucceeded() {
+        failNext(new Verdict.TryAgain(Duration.ofMillis(10)), 0);
+        poll(queue, 1);
+        transformAll();
+
+        assertThat(delayAfter(AGAIN)).isZero();
+    }
+
+    @Test
+    void aRecordStillWaitsIfAPausePreventsItsDatabaseTransaction() {
+        now += delayAfter(OUTAGE);
+
+        core.applied(core.nextTask(now), List.of(), now);
+
+        assertThat(core.delayedRecords()).isOne();
+        assertThat(core.outageSince(record)).isPresent();
+    }
+
+    @Test
+    void onlyTheFirstInterruptIsFree() {
+        failNext(new Verdict.Interrupted(), 0);
+
+        assertThat(core.nextTask(now).history).isEqualTo(new History(0, true, null, null));
+    }
+
+    private long delayAfter(Verdict verdict) {
+        failNext(verdict, 0);
+        return core.nextTaskAt() - now;
+    }
+}

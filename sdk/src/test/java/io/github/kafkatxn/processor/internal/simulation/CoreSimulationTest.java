@@ -1,0 +1,52 @@
+package io.github.kafkatxn.processor.internal.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.processor.TransformOrder;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Drives the real core with one thread, one seed and a virtual clock. {@code -Dsimulation.core.steps} sets the number
+ * of steps, and {@code -Dsimulation.core.seed} repeats a run.
+ */
+class CoreSimulationTest {
+    private static final long STEPS = Long.getLong("simulation.core.steps", 1_000_000);
+    private static final long SEED = Long.getLong("simulation.core.seed", 1);
+
+    static List<World.Shape> shapes() {
+        List<World.Shape> shapes = new ArrayList<>();
+        for (TransformOrder order : TransformOrder.values()) {
+            shapes.add(new World.Shape(false, World.Transform.RECORD, order));
+            shapes.add(new World.Shape(false, World.Transform.BATCH, order));
+        }
+        shapes.add(new World.Shape(false, World.Transform.DATABASE, TransformOrder.PARTITION));
+        // In a share group, a batch has one record, and the builder refuses a database.
+        shapes.add(new World.Shape(true, World.Transform.RECORD, TransformOrder.NONE));
+        return shapes;
+    }
+
+    @ParameterizedTest
+    @MethodSource("shapes")
+    void theCoreKeepsItsPromises(World.Shape shape) {
+        long steps = 0;
+        long committed = 0;
+        for (long seed = SEED; steps < STEPS / shapes().size(); seed++) {
+            LaneSimulation.Summary summary = new LaneSimulation(shape, seed).run();
+            steps += summary.steps();
+            committed += summary.committedRecords();
+        }
+        System.out.printf("%s, seed %d: %d steps, %d committed records%n", shape, SEED, steps, committed);
+        assertThat(committed).isPositive();
+    }
+
+    @ParameterizedTest
+    @MethodSource("shapes")
+    void aSeedRepeatsItsRun(World.Shape shape) {
+        assertThat(new LaneSimulation(shape, SEED).run())
+                .as("seed %d", SEED)
+                .isEqualTo(new LaneSimulation(shape, SEED).run());
+    }
+}

@@ -1,0 +1,146 @@
+package io.github.kafkatxn.processor.internal.simulation;
+
+import io.github.kafkatxn.processor.internal.core.FailureRules;
+import io.github.kafkatxn.processor.internal.core.LaneCore;
+import io.github.kafkatxn.processor.internal.core.Phase;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** One run: random steps with faults, and then steps without faults until everything is committed. */
+final class LaneSimulation {
+    private static final int STEPS_WITH_FAULTS = 3_000;
+    private static final int STEPS_TO_FINISH = 200_000;
+
+    /** After this many steps, the threads get new speeds. So each of them is sometimes far behind the others. */
+    private static final int STEPS_PER_MIX = 500;
+
+    record Summary(long steps, long committedRecords, String lastSteps) {}
+
+    private final long seed;
+    private final World world;
+    private final ModelBroker broker;
+    private final List<Runnable> mix = new ArrayList<>();
+    private LaneCore core;
+    private Ledger ledger;
+    private SimulatedInput input;
+    private List<SimulatedWorker> workers;
+    private List<SimulatedProducer> producers;
+    private long steps;
+
+    LaneSimulation(World.Shape shape, long seed) {
+        this.seed = seed;
+        this.world = new World(shape, seed);
+        this.broker = new ModelBroker(world);
+    }
+
+    Summary run() {
+        try {
+            start();
+            while (steps < STEPS_WITH_FAULTS) {
+                step();
+            }
+            world.hasFaults = false;
+            setPaused(false);
+            while (!broker.hasNoLag() || !core.isEmpty()) {
+                Promise.PROGRESS.check(
+                        steps < STEPS_TO_FINISH, "the lane has not finished after the last fault", steps);
+                step();
+            }
+            Promise.PROGRESS.check(
+                    !core.hasOutage() && core.delayedRecords() == 0,
+                    "an empty lane reports waiting records",
+                    core.delayedRecords());
+            return new Summary(steps, broker.committedRecords, world.lastSteps());
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError(
+                    "%s%n-Dsimulation.core.seed=%d, %s, step %d. The last steps:%s"
+                            .formatted(e.getMessage(), seed, world.shape, steps, world.lastSteps()),
+                    e);
+        }
+    }
+
+    private void start() {
+        core = new LaneCore(world.settings, World.HEAP, world.random.split());
+        ledger = new Ledger(world, core);
+        input = new SimulatedInput(world, broker, core, ledger);
+        FailureRules rules = new FailureRules(world.oneOf(1, 3, 3, 7), true, thrown -> false);
+        workers = Stream.generate(() -> new SimulatedWorker(world, core, ledger, rules))
+                .limit(world.settings.workers())
+                .toList();
+        producers = Stream.of(0, 1)
+                .map(number -> new SimulatedProducer(number, world, broker, core, ledger))
+                .toList();
+        producers.get(0).other = producers.get(1);
+        producers.get(1).other = producers.get(0);
+        chooseMix();
+    }
+
+    private void step() {
+        if (steps++ % STEPS_PER_MIX == 0) {
+            chooseMix();
+        }
+        world.oneOf(mix).run();
+        ledger.checkState();
+        producers.forEach(SimulatedProducer::checkState);
+    }
+
+    private void chooseMix() {
+        mix.clear();
+        workers.forEach(worker -> add(worker::step, world.fault(15) ? 0 : world.oneOf(10, 30)));
+        producers.forEach(producer -> add(producer::step, world.fault(10) ? 0 : world.oneOf(5, 20)));
+        add(this::pollOrFinish, 5);
+        add(this::passTime, world.oneOf(3, 10));
+        if (world.hasFaults) {
+            add(broker::produce, world.oneOf(1, 4));
+            add(this::disturb, world.oneOf(0, 1, 3));
+        }
+    }
+
+    private void add(Runnable step, int weight) {
+        mix.addAll(Collections.nCopies(weight, step));
+    }
+
+    private void passTime() {
+        world.now += Duration.ofMillis(world.fault(1) ? 6_000 : world.oneOf(1, 3, 20, 150, 500))
+                .toNanos();
+    }
+
+    private void pollOrFinish() {
+        if (!ledger.stopping) {
+            input.poll();
+        } else if (core.partitions().stream().noneMatch(core::isWorkingOn)) {
+            ledger.owned.forEach(ledger::checkFinished);
+            restart("stop");
+        }
+    }
+
+    private void disturb() {
+        if (ledger.paused || world.chance(10)) {
+            setPaused(!ledger.paused);
+        } else if (world.chance(3)) {
+            world.note("stopping", "");
+            ledger.stopping = true;
+            core.advanceTo(Phase.STOPPING);
+        } else if (world.chance(2)) {
+            restart("crash");
+        } else {
+            input.rebalance();
+        }
+    }
+
+    private void setPaused(boolean paused) {
+        world.note("paused", paused);
+        ledger.paused = paused;
+        core.setPaused(paused, world.now);
+    }
+
+    private void restart(String reason) {
+        world.note("restart after a", reason);
+        producers.forEach(SimulatedProducer::kill);
+        List.copyOf(ledger.owned).forEach(ledger::remove);
+        start();
+    }
+}

@@ -1,0 +1,206 @@
+package io.github.kafkatxn.processor.internal.simulation;
+
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.LaneCore;
+import io.github.kafkatxn.processor.internal.core.PartitionQueue;
+import io.github.kafkatxn.processor.internal.core.Result;
+import io.github.kafkatxn.processor.internal.core.Task;
+import io.github.kafkatxn.processor.internal.simulation.ModelBroker.Entry;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Records what the threads of a lane have done, independently of the core, and checks the core against that. */
+final class Ledger {
+    /** A poll can exceed the limit for the input by this much. */
+    static final int LARGEST_POLL = 20;
+
+    /** A record in the memory of the lane. */
+    static final class Held {
+        Assignment assignment;
+        Entry entry;
+        Result result;
+        int failures;
+        boolean interrupted;
+        boolean running;
+        boolean inOutage;
+        long notBefore;
+
+        /** By this time, the longest possible delay has ended. */
+        long surelyDue;
+    }
+
+    /** A partition from its assignment to its removal. In a share group, one delivery of a record. */
+    static final class Assignment {
+        final ArrayDeque<Held> records = new ArrayDeque<>();
+        PartitionQueue queue;
+        ModelBroker.Log log;
+        long position;
+        boolean leaving;
+        boolean lost;
+        int runningTasks;
+        long inputBytes;
+        long outputBytes;
+    }
+
+    final List<Assignment> owned = new ArrayList<>();
+    final Map<PartitionQueue, Assignment> assignments = new HashMap<>();
+    final Map<BufferedRecord, Held> records = new HashMap<>();
+    boolean paused;
+    boolean stopping;
+    private final World world;
+    private final LaneCore core;
+    private long largestTask;
+
+    Ledger(World world, LaneCore core) {
+        this.world = world;
+        this.core = core;
+    }
+
+    Assignment assign(ModelBroker.Log log) {
+        Assignment assignment = new Assignment();
+        assignment.log = log;
+        assignment.position = Math.max(0, log.committed);
+        assignment.queue = new PartitionQueue(log.partition, null, world.shape.rules());
+        owned.add(assignment);
+        assignments.put(assignment.queue, assignment);
+        core.assigned(assignment.queue);
+        return assignment;
+    }
+
+    void remove(Assignment assignment) {
+        if (owned.remove(assignment)) {
+            assignment.records.forEach(held -> held.entry.acquired = false);
+        }
+        assignment.lost = true;
+        core.remove(List.of(assignment.queue));
+    }
+
+    BufferedRecord read(Assignment assignment, Entry entry) {
+        Held held = new Held();
+        held.assignment = assignment;
+        held.entry = entry;
+        entry.acquired = true;
+        assignment.records.add(held);
+        assignment.inputBytes += entry.input.value().length;
+        BufferedRecord record = new BufferedRecord(assignment.queue, entry.input);
+        records.put(record, held);
+        return record;
+    }
+
+    /** Stores the outputs of a record or, with null, discards them. */
+    void setResult(BufferedRecord record, Result result) {
+        Held held = records.get(record);
+        held.assignment.outputBytes +=
+                (result == null ? 0 : result.bytes()) - (held.result == null ? 0 : held.result.bytes());
+        held.result = result;
+        held.inOutage = false;
+    }
+
+    void committed(BufferedRecord record) {
+        setResult(record, null);
+        Held held = records.remove(record);
+        held.assignment.records.remove(held);
+        held.assignment.inputBytes -= held.entry.input.value().length;
+    }
+
+    void started(Task task) {
+        Held first = records.get(task.first);
+        Assignment assignment = first.assignment;
+        Promise.RESTRAINT.check(
+                mayStart(assignment) && first.notBefore <= world.now, "started too early or too late", task.first);
+        boolean earlier = true;
+        for (Held other : assignment.records) {
+            earlier &= other != first;
+            Promise.ORDER_OF_TRANSFORMS.check(
+                    !sameKey(first, other) || !(other.running || (earlier && other.result == null)),
+                    "started beside or before",
+                    other.entry);
+            Promise.RESTRAINT.check(
+                    !(earlier && other.inOutage) || first.surelyDue > 0, "started during the outage of", other.entry);
+        }
+        assignment.runningTasks++;
+        long bytes = 0;
+        for (BufferedRecord record : task.records) {
+            Held held = records.get(record);
+            Promise.NO_WASTED_WORK.check(!held.running && held.result == null, "transformed twice", record);
+            held.running = true;
+            bytes += held.entry.outputBytes;
+        }
+        largestTask = Math.max(largestTask, bytes);
+    }
+
+    void ended(Task task) {
+        task.records.forEach(record -> records.get(record).running = false);
+        assignments.get(task.first.queue).runningTasks--;
+    }
+
+    private boolean mayStart(Assignment assignment) {
+        return !assignment.leaving && !assignment.lost && !stopping && (!paused || world.shape.shareGroup());
+    }
+
+    private boolean sameKey(Held one, Held other) {
+        byte[] key = one.entry.input.key();
+        return switch (world.shape.order()) {
+            case NONE -> false;
+            case PARTITION -> true;
+            case KEY ->
+                world.shape.transform() == World.Transform.BATCH
+                        || (key != null && Arrays.equals(key, other.entry.input.key()));
+        };
+    }
+
+    /** The core says that the lane may give up this partition now. */
+    void checkFinished(Assignment assignment) {
+        Held oldest = assignment.records.peek();
+        Promise.NO_WASTED_WORK.check(
+                assignment.runningTasks == 0 && (oldest == null || oldest.result == null),
+                "released before its commit",
+                assignment.queue);
+        Promise.SAFE_OFFSETS.check(
+                world.shape.shareGroup() || assignment.log.committed >= 0,
+                "released without an offset",
+                assignment.queue);
+    }
+
+    /** Checks the promises about the state. The other promises are checked by the steps that could break them. */
+    void checkState() {
+        long input = 0;
+        long outputs = 0;
+        for (Assignment assignment : owned) {
+            input += assignment.inputBytes;
+            outputs += assignment.outputBytes;
+        }
+        Promise.BOUNDED_MEMORY.check(input <= World.HEAP * 2 / 5 + LARGEST_POLL * 20_000L, "bytes of input", input);
+        // The size of a result is known only afterwards, so each worker can exceed each limit once.
+        int limits = world.shape.shareGroup() ? 1 : owned.size();
+        Promise.BOUNDED_MEMORY.check(
+                outputs <= World.HEAP / 4 + limits * (world.settings.workers() + 1L) * largestTask,
+                "bytes of outputs",
+                outputs);
+        if (core.nextTaskAt() > world.now) {
+            for (Assignment assignment : owned) {
+                boolean hasRoom =
+                        outputs < World.HEAP / 20 || (!world.shape.shareGroup() && assignment.outputBytes < 64_000);
+                if (hasRoom && mayStart(assignment)) {
+                    checkMustWait(assignment);
+                }
+            }
+        }
+    }
+
+    private void checkMustWait(Assignment assignment) {
+        for (Held held : assignment.records) {
+            if (held.result == null) {
+                Promise.INDEPENDENT_PARTITIONS.check(
+                        assignment.runningTasks > 0 || held.surelyDue > world.now,
+                        "no worker is woken for",
+                        held.entry);
+                return;
+            }
+        }
+    }
+}

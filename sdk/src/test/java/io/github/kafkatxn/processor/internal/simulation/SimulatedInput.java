@@ -1,0 +1,97 @@
+package io.github.kafkatxn.processor.internal.simulation;
+
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.LaneCore;
+import io.github.kafkatxn.processor.internal.core.Result;
+import io.github.kafkatxn.processor.internal.simulation.Ledger.Assignment;
+import io.github.kafkatxn.processor.internal.simulation.ModelBroker.Entry;
+import java.util.List;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+
+/** Acts as the thread of the lane: it polls, and follows the group. */
+record SimulatedInput(World world, ModelBroker broker, LaneCore core, Ledger ledger) {
+    void poll() {
+        ModelBroker.Log log = world.oneOf(broker.logs);
+        if (world.shape.shareGroup()) {
+            acquire(log);
+            return;
+        }
+        Assignment assignment =
+                ledger.owned.stream().filter(each -> each.log == log).findAny().orElse(null);
+        if (assignment == null) {
+            assign(log);
+        } else if (!assignment.leaving) {
+            fetch(assignment);
+        } else if (!core.isWorkingOn(assignment.queue)) {
+            world.note("released", assignment.queue);
+            ledger.checkFinished(assignment);
+            ledger.remove(assignment);
+        }
+    }
+
+    void rebalance() {
+        if (ledger.owned.isEmpty()) {
+            return;
+        }
+        Assignment assignment = world.oneOf(ledger.owned);
+        if (world.shape.shareGroup() || world.chance(50)) {
+            world.note("lost", assignment.queue);
+            ledger.remove(assignment);
+        } else {
+            world.note("revoked", assignment.queue);
+            assignment.leaving = true;
+            core.leave(List.of(assignment.queue));
+        }
+    }
+
+    private void assign(ModelBroker.Log log) {
+        if (!broker.isStable(log)) {
+            return;
+        }
+        if (world.fault(40)) {
+            world.note("another member processes", log.partition);
+            broker.otherMemberProcesses(log);
+            return;
+        }
+        world.note("assigned", log.partition);
+        Assignment assignment = ledger.assign(log);
+        if (log.committed < 0) {
+            core.startAt(assignment.queue, 0, world.now);
+        }
+    }
+
+    private void fetch(Assignment assignment) {
+        ModelBroker.Log log = assignment.log;
+        if (assignment.position == log.end || core.fullPartitions(world.now).contains(assignment.queue)) {
+            return;
+        }
+        long to = Math.min(log.end, assignment.position + world.oneOf(1, 4, Ledger.LARGEST_POLL));
+        List<BufferedRecord> records = log.entries.subMap(assignment.position, to).values().stream()
+                .map(entry -> ledger.read(assignment, entry))
+                .toList();
+        assignment.position = to;
+        world.note("polled", records);
+        core.polled(assignment.queue, records, new OffsetAndMetadata(to), world.now);
+    }
+
+    private void acquire(ModelBroker.Log log) {
+        if (ledger.paused || ledger.owned.size() > 2 * Ledger.LARGEST_POLL) {
+            return;
+        }
+        for (Entry entry : log.entries.values().stream()
+                .filter(broker::isAvailable)
+                .limit(Ledger.LARGEST_POLL)
+                .toList()) {
+            BufferedRecord record = ledger.read(ledger.assign(log), entry);
+            if (entry.nature != ModelBroker.Nature.GOOD && world.chance(20)) {
+                world.note("delivered too often", record);
+                Result letter = SimulatedWorker.deadLetter(entry);
+                ledger.setResult(record, letter);
+                core.polledDeadLetter(record, letter, world.now);
+            } else {
+                world.note("acquired", record);
+                core.polled(record.queue, List.of(record), null, world.now);
+            }
+        }
+    }
+}

@@ -1,0 +1,273 @@
+package io.github.kafkatxn.processor.internal.simulation;
+
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.LaneCore;
+import io.github.kafkatxn.processor.internal.core.Pace;
+import io.github.kafkatxn.processor.internal.core.PartitionQueue;
+import io.github.kafkatxn.processor.internal.core.SendStep;
+import io.github.kafkatxn.processor.internal.core.Times;
+import io.github.kafkatxn.processor.internal.core.TransactionContents;
+import io.github.kafkatxn.processor.internal.simulation.Ledger.Assignment;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.TopicPartition;
+
+/** Acts as a commit thread. Like the real one, it sleeps until the time that the core names, or until a change. */
+@SuppressWarnings("StaticAssignmentOfThrowable") // These exceptions are values; no code throws them.
+final class SimulatedProducer {
+    private static final Exception INVALID = new InvalidRecordException("invalid");
+
+    private enum Stage {
+        IDLE,
+        SENDING,
+        FLUSHING,
+        SENDING_OFFSETS,
+        COMMITTING,
+        IN_DOUBT,
+        COMMITTED,
+        ABORTED
+    }
+
+    private record InFlight(BufferedRecord record, ProducerRecord<byte[], byte[]> output) {}
+
+    SimulatedProducer other;
+    private final int number;
+    private final World world;
+    private final ModelBroker broker;
+    private final LaneCore core;
+    private final Ledger ledger;
+    private final int faultPercent;
+    private final ArrayDeque<InFlight> inFlight = new ArrayDeque<>();
+    private Stage stage = Stage.IDLE;
+    private TransactionContents contents;
+    private ModelBroker.Txn txn;
+    private boolean flushesEach;
+    private boolean previousIsOpen;
+    private boolean previousFailed;
+    private long notBefore;
+    private long sleepsUntil;
+    private long seenChanges;
+
+    SimulatedProducer(int number, World world, ModelBroker broker, LaneCore core, Ledger ledger) {
+        this.number = number;
+        this.world = world;
+        this.broker = broker;
+        this.core = core;
+        this.ledger = ledger;
+        this.faultPercent = world.oneOf(0, 3, 15);
+    }
+
+    void step() {
+        if (sleeps()) {
+            return;
+        }
+        switch (stage) {
+            case IDLE -> begin();
+            case SENDING -> send();
+            case FLUSHING -> flush();
+            case SENDING_OFFSETS -> sendOffsets();
+            case COMMITTING -> commit();
+            case IN_DOUBT -> settle();
+            case COMMITTED -> committed();
+            case ABORTED -> notCommitted();
+        }
+    }
+
+    void checkState() {
+        Promise.PROGRESS.check(
+                stage != Stage.IDLE || !sleeps() || core.turnAt(number) >= sleepsUntil,
+                "no signal wakes the producer",
+                number);
+    }
+
+    /** The process ends. A commit that is on its way may still arrive. */
+    void kill() {
+        if (stage == Stage.COMMITTING && world.chance(50)) {
+            broker.commit(txn);
+        }
+        broker.open.remove(txn);
+    }
+
+    private boolean sleeps() {
+        return world.now < sleepsUntil && core.changes() == seenChanges;
+    }
+
+    private void sleep(long until) {
+        Promise.PROGRESS.check(until > world.now, "a producer spins", number);
+        sleepsUntil = until;
+        seenChanges = core.changes();
+    }
+
+    private void moveTo(Stage next) {
+        stage = next;
+        world.note("producer " + number, next);
+    }
+
+    private void begin() {
+        if (!core.takeTurn(number, world.now)) {
+            sleep(core.turnAt(number));
+            return;
+        }
+        Promise.RESTRAINT.check(world.now >= Math.max(notBefore, other.notBefore), "began during the back-off", number);
+        contents = core.begin(number, core.timeFactor(), world.now);
+        txn = new ModelBroker.Txn();
+        broker.open.add(txn);
+        previousIsOpen = other.stage != Stage.IDLE;
+        previousFailed = false;
+        moveTo(Stage.SENDING);
+    }
+
+    private void send() {
+        if (!inFlight.isEmpty() && (flushesEach || world.chance(30))) {
+            deliver();
+            return;
+        }
+        SendStep step = core.nextStep(contents, world.now);
+        if (step instanceof SendStep.Send send) {
+            world.note("producer " + number + " sends", send.records());
+            flushesEach = send.flushEach();
+            send.records()
+                    .forEach(record ->
+                            record.result().outputs().forEach(output -> inFlight.add(new InFlight(record, output))));
+        } else if (step instanceof SendStep.Wait wait) {
+            sleep(wait.until());
+        } else {
+            moveTo(Stage.FLUSHING);
+        }
+    }
+
+    private void deliver() {
+        if (world.fault(faultPercent)) {
+            core.slowDown(contents, world.oneOf(List.of(Pace.Symptom.values())), world.now);
+            abort();
+        }
+        for (int i = world.oneOf(2, 1_000); i > 0 && !inFlight.isEmpty(); i--) {
+            InFlight next = inFlight.remove();
+            if (isInvalid(next.output())) {
+                rejected(next.record());
+                abort();
+            } else {
+                broker.write(txn, next.output());
+            }
+        }
+    }
+
+    private boolean isInvalid(ProducerRecord<byte[], byte[]> output) {
+        return !output.topic().equals("dead")
+                && broker.inputOf(output).nature == ModelBroker.Nature.HAS_AN_INVALID_OUTPUT;
+    }
+
+    /** The limits of the topic may show all invalid outputs. Otherwise only a record that was sent alone is certain. */
+    private void rejected(BufferedRecord culprit) {
+        if (world.chance(50)) {
+            Stream.concat(contents.records().stream(), core.readyToSend().stream())
+                    .filter(record -> record.result().outputs().stream().anyMatch(this::isInvalid))
+                    .toList()
+                    .forEach(this::discard);
+        } else if (flushesEach) {
+            discard(culprit);
+        } else {
+            core.slowDown(contents, Pace.Symptom.UNCLEAR, world.now);
+        }
+    }
+
+    private void discard(BufferedRecord record) {
+        world.note("output rejected", record);
+        record.batch().forEach(each -> ledger.setResult(each, null));
+        core.rejected(contents, record, INVALID);
+    }
+
+    private void flush() {
+        if (!inFlight.isEmpty()) {
+            deliver();
+        } else if (core.handOver(contents, world.now, world.now)) {
+            moveTo(Stage.SENDING_OFFSETS);
+        } else {
+            Promise.NO_WASTED_WORK.check(previousFailed, "aborted without a reason", contents.records());
+            abort();
+        }
+    }
+
+    private void sendOffsets() {
+        Promise.ORDER_OF_TRANSACTIONS.check(
+                !previousIsOpen && !previousFailed, "the previous transaction is not committed", contents.records());
+        if (!core.mayCommit(contents) || world.fault(faultPercent)) {
+            abort();
+            return;
+        }
+        contents.offsets().forEach((queue, offset) -> {
+            Assignment assignment = ledger.assignments.get(queue);
+            Promise.SAFE_OFFSETS.check(!assignment.lost, "commits a lost partition", queue);
+            if (world.shape.shareGroup()) {
+                txn.acknowledged.add(assignment.records.element().entry);
+            } else {
+                txn.offsets.put(assignment.log, offset.offset());
+            }
+        });
+        moveTo(Stage.COMMITTING);
+    }
+
+    private void commit() {
+        boolean inDoubt = world.fault(2 * faultPercent);
+        if (world.fault(inDoubt ? 50 : faultPercent)) {
+            abort();
+        } else {
+            moveTo(Stage.COMMITTED);
+            broker.commit(txn);
+        }
+        if (inDoubt) {
+            moveTo(Stage.IN_DOUBT);
+        }
+    }
+
+    private void settle() {
+        releaseSharedRecords();
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+        for (PartitionQueue queue : core.witnesses(contents)) {
+            long committed = ledger.assignments.get(queue).log.committed;
+            if (committed >= 0) {
+                offsets.put(queue.partition, new OffsetAndMetadata(committed));
+            }
+        }
+        moveTo(core.wasCommitted(contents, offsets) ? Stage.COMMITTED : Stage.ABORTED);
+    }
+
+    private void releaseSharedRecords() {
+        if (world.shape.shareGroup()) {
+            contents.partitions().forEach(queue -> ledger.remove(ledger.assignments.get(queue)));
+        }
+    }
+
+    private void committed() {
+        releaseSharedRecords();
+        contents.records().forEach(ledger::committed);
+        core.committed(contents, world.now);
+        other.previousIsOpen = false;
+        moveTo(Stage.IDLE);
+    }
+
+    private void abort() {
+        inFlight.clear();
+        broker.open.remove(txn);
+        moveTo(Stage.ABORTED);
+    }
+
+    private void notCommitted() {
+        if (core.waitsForPrevious(number)) {
+            sleep(Times.NEVER);
+            return;
+        }
+        notBefore = world.now + Duration.ofMillis(world.oneOf(0, 20, 200)).toNanos();
+        core.notCommitted(number, notBefore);
+        other.previousFailed |= other.previousIsOpen;
+        other.previousIsOpen = false;
+        moveTo(Stage.IDLE);
+    }
+}

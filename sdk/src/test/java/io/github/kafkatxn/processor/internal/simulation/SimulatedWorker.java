@@ -1,0 +1,174 @@
+package io.github.kafkatxn.processor.internal.simulation;
+
+import io.github.kafkatxn.processor.OutageException;
+import io.github.kafkatxn.processor.TransformTimeoutException;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.FailureRules;
+import io.github.kafkatxn.processor.internal.core.LaneCore;
+import io.github.kafkatxn.processor.internal.core.Result;
+import io.github.kafkatxn.processor.internal.core.Task;
+import io.github.kafkatxn.processor.internal.core.Verdict;
+import io.github.kafkatxn.processor.internal.simulation.Ledger.Held;
+import io.github.kafkatxn.processor.internal.simulation.ModelBroker.Entry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.clients.producer.ProducerRecord;
+
+/** Acts as a worker. Like the real one, it asks for a task only when the core says that there may be one. */
+@SuppressWarnings("StaticAssignmentOfThrowable") // These exceptions are values; no code throws them.
+final class SimulatedWorker {
+    private static final Exception FAILURE = new IllegalStateException("failure");
+    private static final Exception TIMEOUT = new TransformTimeoutException(Duration.ofMinutes(5));
+    private static final Exception OUTAGE = new OutageException("outage");
+    private static final Exception INTERRUPT = new InterruptedException();
+    private static final Exception BROKEN_DEPLOYMENT = new IllegalStateException(new NoClassDefFoundError());
+
+    private final World world;
+    private final LaneCore core;
+    private final Ledger ledger;
+    private final FailureRules rules;
+    private final int faultPercent;
+    private Task task;
+
+    SimulatedWorker(World world, LaneCore core, Ledger ledger, FailureRules rules) {
+        this.world = world;
+        this.core = core;
+        this.ledger = ledger;
+        this.rules = rules;
+        this.faultPercent = world.oneOf(0, 2, 15);
+    }
+
+    static Result deadLetter(Entry entry) {
+        return new Result(List.of(entry.deadLetter()), 100, FAILURE);
+    }
+
+    void step() {
+        if (task != null) {
+            ledger.ended(task);
+            end(ledger.records.get(task.first));
+            task = null;
+        } else if (core.nextTaskAt() <= world.now) {
+            task = core.nextTask(world.now);
+            if (task == null) {
+                Promise.PROGRESS.check(core.nextTaskAt() > world.now, "an idle worker spins at", world.now);
+            } else {
+                world.note("transform starts", task.records);
+                ledger.started(task);
+            }
+        }
+    }
+
+    private void end(Held first) {
+        if (first.assignment.lost && world.chance(50)) {
+            world.note("transform is not needed", task.first);
+            core.abandon(task);
+        } else if (task.history.rejection() != null) {
+            fail(task.history.rejection());
+        } else if (world.shape.transform() == World.Transform.DATABASE) {
+            applyToDatabase(first);
+        } else {
+            transform();
+        }
+    }
+
+    private void transform() {
+        List<ProducerRecord<byte[], byte[]>> outputs = new ArrayList<>();
+        int bytes = 0;
+        for (BufferedRecord record : task.records) {
+            Held held = ledger.records.get(record);
+            Exception thrown = call(held);
+            if (thrown != null) {
+                fail(task.records, thrown);
+                return;
+            }
+            outputs.addAll(held.entry.outputs());
+            bytes += held.entry.outputBytes;
+        }
+        finish(new Result(outputs, bytes, null));
+    }
+
+    private void finish(Result result) {
+        world.note("transformed", task.records);
+        task.records.forEach(record -> ledger.setResult(record, new Result(List.of(), 0, null)));
+        ledger.setResult(task.last(), result);
+        core.transformed(task, result);
+    }
+
+    private void applyToDatabase(Held first) {
+        if (first.assignment.log.committed < 0 || world.fault(faultPercent)) {
+            fail(OUTAGE);
+            return;
+        }
+        int count = ledger.paused ? 0 : Math.min(task.records.size(), world.oneOf(1, 3, 10));
+        List<Result> results = new ArrayList<>();
+        for (BufferedRecord record : task.records.subList(0, count)) {
+            Held held = ledger.records.get(record);
+            Result known = held.entry.stored != null ? held.entry.stored : task.history.deadLetter();
+            Exception thrown = known == null ? call(held) : null;
+            if (thrown != null) {
+                fail(List.of(record), thrown);
+                return;
+            }
+            results.add(known != null ? known : new Result(held.entry.outputs(), held.entry.outputBytes, null));
+        }
+        for (int i = 0; i < count; i++) {
+            BufferedRecord record = task.records.get(i);
+            var before = first.assignment.log.entries.lowerEntry(record.input.offset());
+            Promise.ORDER_OF_TRANSFORMS.check(
+                    before == null || before.getValue().stored != null || before.getValue().done,
+                    "the database skips the record before",
+                    record);
+            ledger.records.get(record).entry.stored = results.get(i);
+            ledger.setResult(record, results.get(i));
+        }
+        world.note("applied", task.records.subList(0, count));
+        core.applied(task, results, world.now);
+    }
+
+    /** A good record meets any number of outages, but never uses all its attempts. */
+    private Exception call(Held held) {
+        if (world.fault(faultPercent)) {
+            return world.chance(1) ? BROKEN_DEPLOYMENT : OUTAGE;
+        }
+        if (!held.interrupted && world.fault(faultPercent / 2)) {
+            held.interrupted = true;
+            return INTERRUPT;
+        }
+        boolean unlucky = held.failures < rules.maxAttempts() - 1 && world.fault(held.failures > 0 ? 60 : faultPercent);
+        return unlucky || held.entry.nature == ModelBroker.Nature.FAILS_ITS_TRANSFORM
+                ? world.oneOf(List.of(FAILURE, TIMEOUT))
+                : null;
+    }
+
+    private void fail(List<BufferedRecord> suspects, Exception thrown) {
+        if (suspects.equals(List.of(task.first))) {
+            fail(thrown);
+        } else {
+            world.note("batch failed", suspects);
+            core.split(task, suspects);
+        }
+    }
+
+    private void fail(Throwable thrown) {
+        Held held = ledger.records.get(task.first);
+        Verdict verdict = rules.judge(task.first, task.history, thrown, false);
+        world.note(verdict.getClass().getSimpleName(), task.first);
+        if (verdict instanceof Verdict.GiveUp) {
+            if (world.shape.transform() == World.Transform.DATABASE) {
+                core.storeDeadLetter(task, deadLetter(held.entry));
+            } else {
+                finish(deadLetter(held.entry));
+            }
+            return;
+        }
+        if (verdict instanceof Verdict.TryAgain again) {
+            held.failures++;
+            held.notBefore = world.now + again.delay().toNanos();
+        }
+        held.inOutage |= verdict instanceof Verdict.Outage;
+        held.surelyDue = world.now + Duration.ofSeconds(2).toNanos();
+        ledger.stopping |= core.failed(task, verdict, Set.of(), world.now).isPresent();
+    }
+}

@@ -1,0 +1,82 @@
+package io.github.kafkatxn.processor.internal.simulation;
+
+import io.github.kafkatxn.processor.TransformOrder;
+import io.github.kafkatxn.processor.internal.core.CoreSettings;
+import io.github.kafkatxn.processor.internal.core.PartitionRules;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+
+/** The settings, the clock, the random numbers and the trace of one run. */
+final class World {
+    static final long HEAP = 4_000_000;
+    private static final int TRACE_LENGTH = 40;
+
+    enum Transform {
+        RECORD,
+        BATCH,
+        DATABASE
+    }
+
+    record Shape(boolean shareGroup, Transform transform, TransformOrder order) {
+        PartitionRules rules() {
+            return switch (transform) {
+                case RECORD -> shareGroup ? PartitionRules.SHARED_RECORD : PartitionRules.ofRecords(order);
+                case BATCH -> PartitionRules.ofBatches(order);
+                case DATABASE -> PartitionRules.DATABASE;
+            };
+        }
+    }
+
+    private record Event(long time, String text, Object subject) {}
+
+    final Shape shape;
+    final SplittableRandom random;
+    final CoreSettings settings;
+    long now = 1;
+    boolean hasFaults = true;
+    private final ArrayDeque<Event> trace = new ArrayDeque<>();
+
+    World(Shape shape, long seed) {
+        this.shape = shape;
+        this.random = new SplittableRandom(seed);
+        this.settings = new CoreSettings(
+                oneOf(1, 1, 2, 5),
+                !shape.shareGroup(),
+                Duration.ofMillis(oneOf(0, 10, 200)),
+                Duration.ofSeconds(10),
+                Duration.ofSeconds(5),
+                Duration.ofDays(365));
+    }
+
+    int oneOf(int... values) {
+        return values[random.nextInt(values.length)];
+    }
+
+    <T> T oneOf(List<T> values) {
+        return values.get(random.nextInt(values.size()));
+    }
+
+    boolean chance(int percent) {
+        return random.nextInt(100) < percent;
+    }
+
+    boolean fault(int percent) {
+        return hasFaults && chance(percent);
+    }
+
+    void note(String text, Object subject) {
+        trace.add(new Event(now, text, subject));
+        if (trace.size() > TRACE_LENGTH) {
+            trace.remove();
+        }
+    }
+
+    String lastSteps() {
+        return trace.stream()
+                .map(event -> "%n%8d ms  %s %.120s".formatted(event.time() / 1_000_000, event.text(), event.subject()))
+                .collect(Collectors.joining());
+    }
+}
