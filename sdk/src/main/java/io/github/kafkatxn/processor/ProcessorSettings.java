@@ -77,9 +77,18 @@ public final class ProcessorSettings {
         return producer;
     }
 
-    /** {@return the properties that the application has set for the consumers} */
+    /** {@return the properties that the application has set for the consumers, and those that exactly-once needs} */
     public Map<String, Object> consumerProperties() {
-        return consumerProperties;
+        Map<String, Object> all = new HashMap<>(consumerProperties);
+        all.putIfAbsent(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
+        if (shareGroup) {
+            all.put(ConsumerConfig.SHARE_ACKNOWLEDGEMENT_MODE_CONFIG, "explicit");
+        } else {
+            all.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
+            all.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
+            all.putIfAbsent(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+        }
+        return Map.copyOf(all);
     }
 
     /** {@return the number of lanes} */
@@ -104,7 +113,8 @@ public final class ProcessorSettings {
 
     ProcessorBuilder<ExactlyOnceProcessor> consumerGroupBuilder() {
         require(!shareGroup, "shareGroupId is for a ShareProcessor: set groupId for an ExactlyOnceProcessor");
-        return configure(ExactlyOnceProcessor::builder);
+        // With the default order, records with other keys would overtake a record that waits for a retry.
+        return configure(ExactlyOnceProcessor::builder).parallelism(1, TransformOrder.PARTITION);
     }
 
     ProcessorBuilder<ShareProcessor> shareGroupBuilder() {

@@ -14,9 +14,11 @@ import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.producer.TransactionListener;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -142,6 +144,54 @@ class ProcessorSettingsTest {
             assertThat(error.message()).isEqualTo(reason.message());
             assertThat(error.withDetail("More.").message()).endsWith(" More.");
         }
+    }
+
+    @Test
+    void laterRecordsOfThePartitionWaitForAFailedRecord() {
+        kafka.produce("in", "other", "value");
+
+        run(create((record, outputs) -> {
+            events.add(record.key());
+            if (record.offset() == 0 && Collections.frequency(events, "key") < 3) {
+                throw new IllegalStateException("not yet");
+            }
+        }));
+
+        assertThat(events).containsExactly("key", "key", "key", "other");
+    }
+
+    @Test
+    void aConsumerWithThePropertiesSkipsNoRecord() {
+        var partition = new TopicPartition("in", 0);
+        Map<String, Object> properties = settings.build().consumerProperties();
+
+        for (int start = 0; start < 2; start++) {
+            try (var consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer())) {
+                consumer.assign(List.of(partition));
+                assertThat(consumer.position(partition)).isZero();
+                assertThat(consumer.poll(Duration.ofMinutes(1))).hasSize(1);
+            }
+        }
+        assertThat(properties)
+                .containsEntry("isolation.level", "read_committed")
+                .containsEntry("allow.auto.create.topics", false);
+    }
+
+    @Test
+    void theConsumerPropertiesKeepTheValuesOfTheApplication() {
+        settings.consumerProperty("auto.offset.reset", "latest");
+
+        assertThat(settings.build().consumerProperties()).containsEntry("auto.offset.reset", "latest");
+        assertThatIllegalArgumentException()
+                .isThrownBy(settings.consumerProperty("enable.auto.commit", true)::build)
+                .withMessageContaining("enable.auto.commit=true");
+    }
+
+    @Test
+    void theConsumerPropertiesOfAShareGroupRequireAcknowledgements() {
+        settings.shareGroupId("workers").deadLetterTopic("dead");
+
+        assertThat(settings.build().consumerProperties()).containsEntry("share.acknowledgement.mode", "explicit");
     }
 
     @Test
