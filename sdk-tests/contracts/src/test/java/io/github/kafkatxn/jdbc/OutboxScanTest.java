@@ -121,6 +121,36 @@ class OutboxScanTest {
         assertThat(oldest()).containsExactly(1L, DEAD_ROWS + 2L);
     }
 
+    /** Without auto-commit, the pool leaves the transaction of its own query open. */
+    @Test
+    void anOldSnapshotOfAPooledConnectionHidesNoRow() throws Exception {
+        Outbox outbox = shop.outbox(shop.database);
+        outbox.close();
+        try (HikariDataSource pool = new HikariDataSource();
+                Connection slow = begin()) {
+            pool.setJdbcUrl(POSTGRES.url());
+            pool.setAutoCommit(false);
+            pool.setTransactionIsolation("TRANSACTION_REPEATABLE_READ");
+            pool.setConnectionInitSql("SELECT 1");
+            pool.setMaximumPoolSize(2);
+            OutboxTables tables = new OutboxTables(new OutboxSchema(shop.database(pool)), shop.name);
+            tables.takeOver(tables.relayRow());
+            Shop.await(() -> pool.getHikariPoolMXBean().getIdleConnections() == 2);
+            outbox.send(slow, shop.payments, "key", "slow");
+            addDeadRows();
+            slow.commit();
+            tables.heartbeat();
+            // A request takes the connection that the relay has used so far.
+            Connection request = pool.getConnection();
+            tables.beginBatch(10, held, 0);
+            request.close();
+            shop.send(outbox, List.of("later"));
+
+            assertThat(tables.beginBatch(10, held, 0).orElseThrow().records().keySet())
+                    .containsExactly(1L, DEAD_ROWS + 2L);
+        }
+    }
+
     @Test
     void idsSettleAlthoughSomeRequestIsAlwaysOpen() throws Exception {
         try (Connection first = begin();

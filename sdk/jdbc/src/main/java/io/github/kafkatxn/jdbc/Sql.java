@@ -59,12 +59,15 @@ record Sql(Connection connection, String tablePrefix) {
     /**
      * Lowers the level SERIALIZABLE for this transaction, and must be its first call. At that level, a query of MySQL
      * waits for uncommitted rows, and PostgreSQL aborts transactions because of the rows that they have read.
+     *
+     * <p>Also ends a transaction that a statement of the pool has begun, if its snapshot could hide committed rows.
      */
     void avoidSerializable() throws SQLException {
-        if ((isPostgres() || isMySql())
-                && connection.getTransactionIsolation() == Connection.TRANSACTION_SERIALIZABLE) {
-            // A statement of the pool may have begun a transaction.
+        int level = isPostgres() || isMySql() ? connection.getTransactionIsolation() : Connection.TRANSACTION_NONE;
+        if (level >= Connection.TRANSACTION_REPEATABLE_READ) {
             connection.commit();
+        }
+        if (level == Connection.TRANSACTION_SERIALIZABLE) {
             if (isPostgres()) {
                 update("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
             } else {
