@@ -23,6 +23,7 @@ import javax.sql.DataSource;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -377,6 +378,37 @@ abstract class DatabaseContract {
 
         assertThat(shop.query("SELECT id FROM " + tenant + ".#outbox")).isEmpty();
         assertThat(shop.valuesUntil(shop.payments, "b")).containsExactly("a", "b");
+    }
+
+    @Test
+    @Tag("exhaustive")
+    void aRecordIsRefusedIfOnlyItsTenantHasTheTable() throws Exception {
+        String tenant = shop.name + "_tenant";
+        shop.execute("CREATE SCHEMA " + tenant);
+        shop.database.withTablePrefix(tenant + "." + shop.name + "_").createTables();
+        shop.execute("DROP TABLE #outbox");
+        Outbox outbox = shop.outbox(shop.database);
+        Shop.await(() -> outbox.failure().isPresent());
+        try (Connection connection = DriverManager.getConnection(shop.pool.getJdbcUrl())) {
+            shop.execute(connection, (new Sql(connection, "").isPostgres() ? "SET search_path = " : "USE ") + tenant);
+            connection.setAutoCommit(false);
+
+            assertThatThrownBy(() -> outbox.send(connection, shop.payments, "key", "a"))
+                    .hasMessageContaining("createTables()");
+        }
+    }
+
+    @Test
+    @Tag("exhaustive")
+    void aRecordDoesNotReachTheTableOfAnotherApplication() throws Exception {
+        String other = shop.name + "_other";
+        shop.execute("CREATE SCHEMA " + other);
+        shop.database.withTablePrefix(other + "." + shop.name + "_").createTables();
+        shop.execute("DROP TABLE #outbox");
+        Outbox outbox = shop.outbox(shop.database);
+
+        assertThatThrownBy(() -> shop.send(outbox, List.of("a"))).hasMessageContaining("createTables()");
+        assertThat(shop.query("SELECT id FROM " + other + ".#outbox")).isEmpty();
     }
 
     @Test

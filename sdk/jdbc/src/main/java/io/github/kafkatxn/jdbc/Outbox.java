@@ -67,8 +67,8 @@ public final class Outbox implements AutoCloseable {
      * the database does not respond, only the socket timeout of its driver ends the wait. After an exception, roll the
      * transaction back. The timestamp of the record is the time at which the relay sends it.
      *
-     * <p>The record goes to the table of the relay, whatever the current schema of the connection. If several schemas
-     * have such a table, a call just after the start waits up to 10 seconds for the relay to find its own.
+     * <p>The record goes to the table of the relay, whatever the current schema of the connection. If another schema
+     * has such a table, a call just after the start waits up to 10 seconds for the relay to find its own.
      *
      * @param connection the open transaction of the application
      * @param topic the topic to write to

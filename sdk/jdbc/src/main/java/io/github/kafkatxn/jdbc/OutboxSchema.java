@@ -19,6 +19,9 @@ final class OutboxSchema {
     /** The table prefix with its schema, or null until the relay has found its table. */
     private volatile @Nullable String prefix;
 
+    /** The current schema of the relay during its last search, or null before the first one. */
+    private volatile @Nullable String searched;
+
     OutboxSchema(Database database) {
         this.database = database;
         this.prefix = database.tablePrefix.contains(".") ? database.tablePrefix : null;
@@ -32,7 +35,11 @@ final class OutboxSchema {
     /** Only the relay calls this, because a data source may choose the schema by the calling thread. */
     void locate() throws SQLException {
         if (prefix == null) {
-            prefix = database.inPlainTransaction(sql -> prefixIn(schemaOfTable(sql)));
+            prefix = database.inPlainTransaction(sql -> {
+                searched = currentSchema(sql.connection());
+                sql.query("SELECT 1 FROM #outbox WHERE 1 = 0", row -> true);
+                return prefixIn(schemaOfTable(sql));
+            });
             synchronized (this) {
                 notifyAll();
             }
@@ -48,24 +55,37 @@ final class OutboxSchema {
     }
 
     /**
-     * {@return statements for the tables of the relay} Waits for {@link #locate} only if several schemas have the
-     * table, because the caller may hold the connection that the relay needs.
+     * {@return statements for the tables of the relay} Waits for {@link #locate} only if the table is in doubt, because
+     * the caller may hold the connection that the relay needs.
      */
     Sql on(Connection connection) throws SQLException {
         String known = prefix;
         if (known == null) {
-            List<String> schemas = schemasWithTable(new Sql(connection, database.tablePrefix));
-            known = schemas.size() > 1 ? awaitPrefix() : prefixIn(schemas);
+            Sql sql = new Sql(connection, database.tablePrefix);
+            List<String> schemas = schemasWithTable(sql);
+            known = schemas.isEmpty() || isOnlyOwnTable(sql, schemas) ? prefixIn(schemas) : awaitPrefix();
         }
         return new Sql(connection, known);
+    }
+
+    /** Even a single table may belong to another application, or to a tenant whose schema the relay does not use. */
+    private boolean isOnlyOwnTable(Sql sql, List<String> schemas) throws SQLException {
+        String ofRelay = searched;
+        return schemas.equals(schemaOfTable(sql))
+                && (ofRelay == null || ofRelay.equals(currentSchema(sql.connection())));
+    }
+
+    private static String currentSchema(Connection connection) throws SQLException {
+        return connection.getCatalog() + "." + connection.getSchema();
     }
 
     private synchronized String awaitPrefix() throws SQLException {
         Deadline.in(Duration.ofSeconds(Sql.TIMEOUT_SECONDS)).await(this, () -> prefix != null);
         String known = prefix;
         if (known == null) {
-            throw new SQLTransientConnectionException("Several schemas have a table " + table("outbox")
-                    + ", and the relay has not found its own yet. Check Outbox.failure(), and that the data source has"
+            throw new SQLTransientConnectionException("The relay has not found its table " + table("outbox")
+                    + " yet, and would not read one in another schema. Check Outbox.failure(), that the default schema"
+                    + " of the data source has the tables of Database.createTables(), and that the data source has"
                     + " a free connection. Or put the schema before the table prefix, as in public.kafka_txn_");
         }
         return known;
@@ -77,7 +97,6 @@ final class OutboxSchema {
 
     /** {@return the quoted schema in which this connection finds the table, if the database names it} */
     private List<String> schemaOfTable(Sql sql) throws SQLException {
-        sql.query("SELECT 1 FROM #outbox WHERE 1 = 0", row -> true);
         return schemas(sql, sql.isPostgres() ? " AND pg_table_is_visible(oid)" : " AND TABLE_SCHEMA = SCHEMA()");
     }
 
