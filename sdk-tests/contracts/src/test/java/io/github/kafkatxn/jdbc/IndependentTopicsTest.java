@@ -81,9 +81,15 @@ class IndependentTopicsTest {
     @Test
     @WithKafka
     void theBrokersMayCreateATopicAutomatically() throws Exception {
-        shop.send(start(), shop.topic("new"), List.of("1"), List.of());
-
+        Outbox outbox = start();
+        shop.send(outbox, List.of("a"));
         shop.awaitEmpty("outbox");
+
+        shop.send(outbox, shop.topic("new"), List.of("1"), List.of());
+        outbox.close();
+
+        assertThat(outbox.failure()).isEmpty();
+        assertThat(shop.query("SELECT id FROM #outbox")).isEmpty();
     }
 
     /** The producer would wait longer for a missing topic than the test does. */

@@ -292,6 +292,7 @@ final class OutboxRelay {
 
     /** {@return whether a row of the batch must wait for its topic or partition} */
     private boolean holdMissingTopics(Claim claim, TopicCheck topics) {
+        topics.beginBatch();
         Set<String> missing = new HashSet<>();
         claim.records().forEach((id, record) -> {
             if (!missing.contains(record.topic())) {

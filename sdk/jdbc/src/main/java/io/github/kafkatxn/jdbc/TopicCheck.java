@@ -2,11 +2,13 @@ package io.github.kafkatxn.jdbc;
 
 import io.github.kafkatxn.internal.client.Bootstrap;
 import io.github.kafkatxn.internal.client.Timeouts;
+import io.github.kafkatxn.internal.wire.Deadline;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -19,17 +21,26 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a missing topic or partition at once; a producer would wait for {@code max.block.ms}. It uses a consumer,
+ * Finds a missing topic or partition quickly; a producer would wait for {@code max.block.ms}. It uses a consumer,
  * because an admin client does not make the brokers create a topic automatically. Only one thread uses it.
  */
 final class TopicCheck implements AutoCloseable {
+    private static final Duration CREATION_TIME = Duration.ofSeconds(1);
+    private static final Duration PAUSE = Duration.ofMillis(50);
+
     private final Map<String, Object> client;
     private final Map<String, Integer> partitions = new HashMap<>();
     private @Nullable KafkaConsumer<byte[], byte[]> consumer;
+    private @Nullable Deadline creation;
 
     /** Takes the properties of the relay's producer. Does not connect. */
     TopicCheck(Map<String, Object> client) {
         this.client = client;
+    }
+
+    /** The new topics of a batch share one wait, so that the relay cannot miss its heartbeat. */
+    void beginBatch() {
+        creation = null;
     }
 
     /** {@return why a producer would not find the partition of this record} */
@@ -38,9 +49,11 @@ final class TopicCheck implements AutoCloseable {
         int count = partitions.getOrDefault(record.topic(), 0);
         if (partition >= count) {
             try {
-                count = consumer()
-                        .partitionsFor(record.topic(), Timeouts.forQueries(client))
-                        .size();
+                do {
+                    count = consumer()
+                            .partitionsFor(record.topic(), Timeouts.forQueries(client))
+                            .size();
+                } while (count == 0 && !partitions.containsKey(record.topic()) && awaitCreation());
             } catch (TopicAuthorizationException | InvalidTopicException e) {
                 return Optional.of(e);
             }
@@ -50,6 +63,17 @@ final class TopicCheck implements AutoCloseable {
                 ? Optional.empty()
                 : Optional.of(new UnknownTopicOrPartitionException(
                         count == 0 ? "The topic does not exist" : "The topic has no partition " + partition));
+    }
+
+    /** Brokers report a topic as missing while they create it. Returns false if the time for that has passed. */
+    private boolean awaitCreation() {
+        if (creation == null) {
+            creation = Deadline.in(CREATION_TIME);
+        } else if (creation.hasPassed()) {
+            return false;
+        }
+        LockSupport.parkNanos(PAUSE.toNanos());
+        return true;
     }
 
     private KafkaConsumer<byte[], byte[]> consumer() {
