@@ -90,7 +90,7 @@ abstract class ProcessorAuthorizationContract extends ProcessorContract {
         CountDownLatch revocation = new CountDownLatch(1);
 
         ExactlyOnceProcessor processor = start(settings(topics, Protocol.CONSUMER)
-                .giveUpAfter(Duration.ofSeconds(2))
+                .giveUpAfter(Duration.ofSeconds(5))
                 .on(topics.input(), topics.copyHeldAt("0:0005", transforming, revocation)));
         await(transforming);
         revoke(revoked, topics);

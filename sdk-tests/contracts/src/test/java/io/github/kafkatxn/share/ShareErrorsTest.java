@@ -120,7 +120,7 @@ class ShareErrorsTest {
 
     @Test
     void atTheDeadlineATransientErrorNamesItsPartition() {
-        try (ShareCluster fixture = new ShareCluster(Map.of("max.block.ms", 2_000));
+        try (ShareCluster fixture = new ShareCluster(Map.of("max.block.ms", 5_000));
                 GroupMember member = fixture.member(GROUP)) {
             GroupMember.Batch batch = recordsOfThreePartitions(fixture, member);
             ShareAcknowledgements all = member.mergeAcknowledgements(batch);

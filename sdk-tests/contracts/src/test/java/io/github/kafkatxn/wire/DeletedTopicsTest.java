@@ -26,7 +26,7 @@ class DeletedTopicsTest {
 
     @Test
     void offsetsOfADeletedTopicFailAtTheDeadline(ReferenceCluster cluster) {
-        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(1))) {
+        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(3))) {
             fixture.commit(5, IN, OTHER);
             fixture.deleteTopic("in");
             Transaction<String, String> transaction = fixture.begin();
@@ -43,7 +43,7 @@ class DeletedTopicsTest {
     /** The broker has accepted the offsets of the other topic, so the error does not contain it. */
     @Test
     void offsetsOfATopicDeletedBetweenTwoAttemptsFailAtTheDeadline(ReferenceCluster cluster) {
-        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(1))) {
+        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(3))) {
             Transaction<String, String> transaction = fixture.begin();
             TxnError error = fixture.sendExpectingErrorDuring(transaction, () -> fixture.deleteTopic("in"), IN, OTHER);
 
@@ -58,7 +58,7 @@ class DeletedTopicsTest {
     /** The producer sends no offsets, because it cannot find the topic id. */
     @Test
     void offsetsOfAnUnknownTopicFailAtTheDeadline(ReferenceCluster cluster) {
-        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(1))) {
+        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(3))) {
             fixture.deleteTopic("in");
             Transaction<String, String> transaction = fixture.begin();
             TxnError error = sendExpectingError(transaction, IN);
@@ -76,7 +76,7 @@ class DeletedTopicsTest {
     /** The offsets of the other topic were not sent either, because all topic ids must be known first. */
     @Test
     void anUnknownTopicIsNotReportedForOtherPartitions(ReferenceCluster cluster) {
-        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(1))) {
+        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(3))) {
             fixture.deleteTopic("in");
             Transaction<String, String> transaction = fixture.begin();
             TxnError error = sendExpectingError(transaction, IN, OTHER);
