@@ -133,8 +133,7 @@ final class ModelBroker {
         return !entry.done && !entry.acquired && open.stream().noneMatch(txn -> txn.acknowledged.contains(entry));
     }
 
-    void otherMemberProcesses(Log log) {
-        long to = Math.min(log.end, Math.max(0, log.committed) + world.oneOf(1, 5));
+    void otherMemberProcesses(Log log, long to) {
         log.entries.subMap(log.committed, to).values().forEach(this::finish);
         log.committed = to;
     }

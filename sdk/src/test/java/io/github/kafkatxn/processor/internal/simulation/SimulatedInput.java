@@ -50,7 +50,7 @@ record SimulatedInput(World world, ModelBroker broker, LaneCore core, Ledger led
         }
         if (world.fault(40)) {
             world.note("another member processes", log.partition);
-            broker.otherMemberProcesses(log);
+            broker.otherMemberProcesses(log, Math.min(log.end, Math.max(0, log.committed) + world.oneOf(1, 5)));
             return;
         }
         world.note("assigned", log.partition);

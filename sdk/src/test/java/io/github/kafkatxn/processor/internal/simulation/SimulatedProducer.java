@@ -229,6 +229,7 @@ final class SimulatedProducer {
 
     private void settle() {
         releaseSharedRecords();
+        List<Assignment> takenOver = world.fault(30) ? takeOverUnnoticed() : List.of();
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
         for (PartitionQueue queue : core.witnesses(contents)) {
             long committed = ledger.assignments.get(queue).log.committed;
@@ -237,6 +238,19 @@ final class SimulatedProducer {
             }
         }
         moveTo(core.wasCommitted(contents, offsets) ? Stage.COMMITTED : Stage.ABORTED);
+        takenOver.forEach(ledger::remove);
+    }
+
+    /** In a group that has offsets, a new owner of one partition commits the same offset before the lane notices it. */
+    private List<Assignment> takeOverUnnoticed() {
+        List<PartitionQueue> witnesses = core.witnesses(contents);
+        if (witnesses.isEmpty() || txn.offsets.keySet().stream().anyMatch(log -> log.committed < 0)) {
+            return List.of();
+        }
+        Assignment assignment = ledger.assignments.get(world.oneOf(witnesses));
+        world.note("taken over", assignment.queue);
+        broker.otherMemberProcesses(assignment.log, txn.offsets.get(assignment.log));
+        return List.of(assignment);
     }
 
     private void releaseSharedRecords() {
