@@ -215,7 +215,7 @@ final class SimulatedProducer {
     }
 
     private void commit() {
-        boolean inDoubt = world.fault(2 * faultPercent);
+        boolean inDoubt = world.fault(contents.partitions().size() > 1 ? 40 : 2 * faultPercent);
         if (world.fault(inDoubt ? 50 : faultPercent)) {
             abort();
         } else {
@@ -229,7 +229,7 @@ final class SimulatedProducer {
 
     private void settle() {
         releaseSharedRecords();
-        List<Assignment> takenOver = world.fault(30) ? takeOverUnnoticed() : List.of();
+        List<Assignment> takenOver = world.fault(50) ? takeOverUnnoticed() : List.of();
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
         for (PartitionQueue queue : core.witnesses(contents)) {
             long committed = ledger.assignments.get(queue).log.committed;
