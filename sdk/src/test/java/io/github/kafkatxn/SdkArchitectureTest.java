@@ -41,7 +41,7 @@ class SdkArchitectureTest {
             .layer("tracing")
             .definedBy(ROOT + "tracing..")
             .layer("wire")
-            .definedBy(ROOT + "internal.wire..", ROOT + "internal.topic..")
+            .definedBy(ROOT + "internal.wire..", ROOT + "internal.admin..", ROOT + "internal.topic..")
             .layer("share")
             .definedBy(ROOT + "share")
             .layer("share requests")

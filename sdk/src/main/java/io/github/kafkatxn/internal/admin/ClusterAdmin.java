@@ -1,0 +1,143 @@
+package io.github.kafkatxn.internal.admin;
+
+import static io.github.kafkatxn.internal.admin.Requests.until;
+
+import io.github.kafkatxn.internal.admin.Answer.Kind;
+import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.wire.Deadline;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.DescribeFeaturesOptions;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.config.ConfigResource;
+
+/**
+ * Asks one cluster, with one admin client. No question waits or throws; its {@link Answer} does. Thread-safe.
+ *
+ * <pre>{@code
+ * try (ClusterAdmin admin = ClusterAdmin.open(properties)) {
+ *     Map<String, TopicDescription> existing = admin.topics().describe(names, deadline).unless(Kind.MISSING);
+ * }
+ * }</pre>
+ */
+public final class ClusterAdmin implements AutoCloseable {
+    private static final int METADATA_MILLIS = 10_000;
+    private static final Duration FIRST_PAUSE = Duration.ofMillis(20);
+    private static final Duration LONGEST_PAUSE = Duration.ofMillis(200);
+
+    private final Requests requests;
+
+    private ClusterAdmin(Map<String, Object> properties, Predicate<Duration> endsEarly) {
+        this.requests = new Requests(
+                new AdminOwner(() -> Bootstrap.create(properties, () -> Admin.create(properties))), endsEarly);
+    }
+
+    /**
+     * {@return an instance for one task, whose client exists already}
+     *
+     * @throws KafkaException if the client cannot be created, as {@link Bootstrap#create} says
+     */
+    public static ClusterAdmin open(Map<String, Object> properties) {
+        ClusterAdmin admin = new ClusterAdmin(properties, waited -> false);
+        var unused = admin.requests.owner().client();
+        return admin;
+    }
+
+    /**
+     * {@return an instance for a processor, a loop or a health check} Each question tries to create the client until it
+     * exists, and so can wait for the DNS or a login service.
+     *
+     * @param endsEarly ends a wait before its deadline, for example during a stop. It receives the time since the start
+     *     of that deadline
+     */
+    public static ClusterAdmin lasting(Map<String, Object> properties, Predicate<Duration> endsEarly) {
+        Map<String, Object> own = new HashMap<>(properties);
+        // After a refused request for metadata, such as one with an expired token, Kafka's client fails each call at
+        // once until that metadata is due again, by default for 5 minutes.
+        own.put(AdminClientConfig.METADATA_MAX_AGE_CONFIG, METADATA_MILLIS);
+        return new ClusterAdmin(own, endsEarly);
+    }
+
+    public TopicQueries topics() {
+        return new TopicQueries(requests);
+    }
+
+    public GroupQueries groups() {
+        return new GroupQueries(requests);
+    }
+
+    public TransactionQueries transactions() {
+        return new TransactionQueries(requests);
+    }
+
+    /** {@return the id of the cluster; "null" if the brokers report none} */
+    public Answer<String> clusterId(Deadline deadline) {
+        return requests.one(
+                        deadline,
+                        admin -> admin.describeCluster(until(deadline, new DescribeClusterOptions()))
+                                .clusterId())
+                .map(Objects::toString);
+    }
+
+    public Answer<Collection<Node>> brokers(Deadline deadline) {
+        return requests.one(
+                deadline,
+                admin -> admin.describeCluster(until(deadline, new DescribeClusterOptions()))
+                        .nodes());
+    }
+
+    public Answer<Config> brokerConfig(Node broker, Deadline deadline) {
+        return requests.configs(ConfigResource.Type.BROKER, List.of(broker.idString()), deadline)
+                .of(broker.idString());
+    }
+
+    public Answer<Features> features(Deadline deadline) {
+        return requests.one(
+                        deadline,
+                        admin -> admin.describeFeatures(until(deadline, new DescribeFeaturesOptions()))
+                                .featureMetadata())
+                .map(Features::of);
+    }
+
+    /**
+     * Repeats a question, with growing pauses, while its answer has one of these kinds. Waits.
+     *
+     * @return the last answer that has arrived, or one that has timed out
+     */
+    public <T> Answer<T> repeat(Deadline deadline, Supplier<Answer<T>> question, Kind... kinds) {
+        Wait wait = requests.waitUntil(deadline);
+        Answer<T> answer = question.get();
+        Duration pause = FIRST_PAUSE;
+        while (List.of(kinds).contains(answer.kind())) {
+            new Wait(deadline.within(pause), waited -> wait.isOver()).until(new CompletableFuture<>());
+            if (wait.isOver()) {
+                break;
+            }
+            Answer<T> next = question.get();
+            if (!wait.until(next.future())) {
+                break;
+            }
+            answer = next;
+            pause = pause.multipliedBy(2).compareTo(LONGEST_PAUSE) < 0 ? pause.multipliedBy(2) : LONGEST_PAUSE;
+        }
+        return answer;
+    }
+
+    /** Does not wait for open questions. They fail, and so do all later ones. */
+    @Override
+    public void close() {
+        requests.owner().close();
+    }
+}
