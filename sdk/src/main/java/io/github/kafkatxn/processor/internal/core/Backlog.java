@@ -90,6 +90,24 @@ final class Backlog {
         return batch;
     }
 
+    /** {@return whether the later records can follow this running one in a {@link Run}} None waits for a failure. */
+    boolean allowsRunAfter(BufferedRecord record) {
+        return rules.recordsAtOnce() == 1
+                && !rules.usesDatabase()
+                && fresh != null
+                && fresh == record.next
+                && returned.isEmpty()
+                && barriers.isEmpty()
+                && keys.isEmpty();
+    }
+
+    /** A worker has started the next record of its {@link Run}, and may still be at it. */
+    void startedInRun(BufferedRecord record, boolean stillRuns) {
+        record.moveTo(RecordState.RUNNING);
+        fresh = record.next;
+        runningTasks += stillRuns ? 1 : 0;
+    }
+
     /** {@return the oldest waiting record; null if there is none before a barrier} */
     @Nullable
     BufferedRecord front() {

@@ -95,6 +95,10 @@ final class KeyLines {
         }
     }
 
+    boolean isEmpty() {
+        return lines.isEmpty();
+    }
+
     boolean isFailing(BufferedRecord record) {
         Line line = lineOf(record);
         return line != null && line.fails;

@@ -87,14 +87,19 @@ final class MemoryBudget {
      * before them. Their outputs never wait for another record, so this memory becomes free again.
      */
     boolean hasRoomFor(BufferedRecord record) {
-        if (!hasManyOutputs()) {
-            return true;
-        }
         PartitionQueue queue = record.queue;
+        return roomOf(queue) >= 0
+                || (queue.rules.reservesMemory() && queue.isOldest(record) && oldestRecordsHaveRoom());
+    }
+
+    /** {@return how many bytes of outputs a partition may add before its next record must wait} */
+    long roomOf(PartitionQueue queue) {
+        long common = maxBytes() / 2 - outputBytes;
+        if (!queue.rules.reservesMemory()) {
+            return common;
+        }
         long share = Math.max(SMALLEST_SHARE, maxBytes() / partitions.size());
-        return queue.rules.reservesMemory()
-                && ((queue.outputBytes <= share && outputBytes <= maxBytes() * 3 / 2)
-                        || (queue.isOldest(record) && oldestRecordsHaveRoom()));
+        return Math.max(common, Math.min(share - queue.outputBytes, maxBytes() * 3 / 2 - outputBytes));
     }
 
     private boolean oldestRecordsHaveRoom() {
@@ -141,6 +146,20 @@ final class MemoryBudget {
         }
         boolean enough = records > maxRecords || bytes > maxBytes() || bytes + slowBytes + outputBytes > heap * 2 / 5;
         return enough ? Set.copyOf(partitions) : full;
+    }
+
+    /** {@return whether a transaction has at most half of the memory for inputs} Only its commit frees that. */
+    boolean leavesRoomToFetch(TransactionContents transaction) {
+        return transaction.inputBytes <= maxBytes() / 2;
+    }
+
+    /** {@return about how many records can soon join a transaction, from the memory or from the brokers} */
+    long comingRecords(long now) {
+        long records = 0;
+        for (int i = 0; i < partitions.size(); i++) {
+            records += partitions.get(i).comingRecords(now);
+        }
+        return records;
     }
 
     long records() {

@@ -56,6 +56,9 @@ public final class PartitionQueue {
 
     private long polledAt;
 
+    /** The consumer can read at least up to this offset; 0 if that is not known. */
+    private long end;
+
     /** Where the lane began to read because the group had no valid offset, until an offset is committed. */
     private @Nullable OffsetAndMetadata start;
 
@@ -86,6 +89,7 @@ public final class PartitionQueue {
 
     void startAt(long offset, long now) {
         start = new OffsetAndMetadata(offset);
+        end = 0;
         append(List.of(), start, now);
     }
 
@@ -117,6 +121,7 @@ public final class PartitionQueue {
             unsent.moveTo(RecordState.SENT);
             target.add(unsent);
             transaction.bytes += unsent.result.bytes();
+            transaction.inputBytes += unsent.size;
             if (unsent.result.hasFailed()) {
                 transaction.failed.add(unsent);
             }
@@ -253,6 +258,21 @@ public final class PartitionQueue {
     /** {@return whether records are uncommitted long after the last poll that returned any} */
     boolean isSlow(long now) {
         return first != null && now - polledAt > SLOW;
+    }
+
+    void behind(long lag) {
+        end = position == null ? 0 : position.offset() + lag;
+    }
+
+    /** {@return how many offsets the consumer is known to be behind} */
+    long unread() {
+        return position == null ? 0 : Math.max(0, end - position.offset());
+    }
+
+    /** {@return the records that no transaction has, read or not} None count if the partition is held or stuck. */
+    long comingRecords(long now) {
+        boolean advances = now - polledAt <= SLOW && (first == null || now - oldestSince <= SLOW);
+        return advances ? unread() + (unsent == null ? 0 : sizeFrom(unsent)) : 0;
     }
 
     long size() {

@@ -59,7 +59,7 @@ public final class RateLimit implements Throttle {
         recentRecords = 0;
     }
 
-    /** {@return whether nothing holds transforms back from now on} */
+    @Override
     public boolean isFree(long now) {
         return isUnlimited() && heldUntil <= now;
     }

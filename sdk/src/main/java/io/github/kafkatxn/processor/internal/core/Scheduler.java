@@ -103,6 +103,27 @@ final class Scheduler {
         return new Task(records, now);
     }
 
+    /**
+     * {@return the run that begins with the task which has just started, or null} It ends with the turn of its
+     * partition, and before a record that has waited is due. Several workers would end each other's runs.
+     */
+    @Nullable
+    Run runFrom(Task task) {
+        PartitionQueue queue = task.first.queue;
+        if (parallel || task.isRetry || !throttle.isFree(task.startedAt) || !queue.backlog.allowsRunAfter(task.first)) {
+            return null;
+        }
+        long records = Math.min(RECORDS_PER_TURN - takenInTurn, queue.sizeFrom(task.first) - 1);
+        return new Run(task, records, memory.roomOf(queue), Math.min(turnBegan + TURN, firstDueAt()), throttle);
+    }
+
+    /** A run has ended. This task has not, and this many records have started after the first one. */
+    void runEnded(Task running, int records) {
+        takenInTurn += records;
+        concurrency.started();
+        memory.reserve(running.records);
+    }
+
     void taskEnded() {
         concurrency.ended();
         List<PartitionQueue> kept = witnesses.reconsider();
@@ -142,9 +163,12 @@ final class Scheduler {
     }
 
     long nextAt() {
-        long ready =
-                round.isEmpty() ? Math.min(firstHeldUntil, Math.min(retries.dueAt(), guard.probeAt())) : Times.AT_ONCE;
+        long ready = round.isEmpty() ? firstDueAt() : Times.AT_ONCE;
         return concurrency.isExhausted() ? Times.NEVER : Math.max(ready, throttle.opensAt());
+    }
+
+    private long firstDueAt() {
+        return Math.min(firstHeldUntil, Math.min(retries.dueAt(), guard.probeAt()));
     }
 
     private void scheduleHeld(long now) {

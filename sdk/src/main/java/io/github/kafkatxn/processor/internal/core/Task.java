@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.core;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Consecutive records of one partition that belong to a worker, until it reports how the task has ended. */
 public final class Task {
@@ -15,6 +16,12 @@ public final class Task {
     public final boolean isRetry;
 
     boolean ended;
+
+    /** Null unless the worker has continued a {@link Run} after this task. */
+    @Nullable
+    Task nextInRun;
+
+    Result resultInRun = Result.NONE;
 
     Task(List<BufferedRecord> records, long startedAt) {
         this.records = records;

@@ -8,6 +8,9 @@ public interface Throttle {
     /** {@return when the next transform may start} It is {@link Times#AT_ONCE} while nothing holds transforms back. */
     long opensAt();
 
+    /** {@return whether transforms may start without {@link #start}} The answer may be false without need. */
+    boolean isFree(long now);
+
     /** {@return until when another system has asked the whole processor to wait} */
     long heldUntil();
 

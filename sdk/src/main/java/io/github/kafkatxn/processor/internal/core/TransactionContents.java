@@ -51,6 +51,7 @@ public final class TransactionContents {
     /** The part of {@link #bytes} that the brokers have acknowledged in earlier steps. */
     long acknowledgedBytes;
 
+    long inputBytes;
     boolean hasBacklog;
     boolean hasSuspects;
     long flushNanos;

@@ -4,6 +4,7 @@ import io.github.kafkatxn.processor.StopReason;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +44,21 @@ final class Transforms {
             scheduler.succeeded();
         }
         end(task);
+    }
+
+    /** All tasks of the run before this one have succeeded, and there is at least one. */
+    void endRun(Run run, Task running) {
+        Backlog backlog = running.first.queue.backlog;
+        Task task = Objects.requireNonNull(run.first.nextInRun);
+        transformed(run.first, run.first.resultInRun, run.first.startedAt + 1);
+        int records = 1;
+        for (; task != running; task = Objects.requireNonNull(task.nextInRun)) {
+            backlog.startedInRun(task.first, false);
+            finish(task.first, task.resultInRun, task.startedAt, task.startedAt + 1);
+            records++;
+        }
+        backlog.startedInRun(running.first, true);
+        scheduler.runEnded(running, records);
     }
 
     void applied(Task task, List<Result> results, long calledAt, long now) {

@@ -21,6 +21,23 @@ public final class WorkerView extends CoreView {
         return core.startsTransforms() ? core.scheduler.next(now) : null;
     }
 
+    /**
+     * {@return the run that begins with the task which {@link #nextTask} has just returned, or null} There is one only
+     * while a producer has an open transaction. That producer asks again by itself, and so ends the run. An idle one
+     * would wait for a signal.
+     */
+    public @Nullable Run runFrom(Task task) {
+        return core.turns.waitsForRecords() ? null : core.scheduler.runFrom(task);
+    }
+
+    /** The worker has come as far as this task, which then ends like any other. */
+    public void endRun(Run run, Task running) {
+        if (running != run.first) {
+            lastStart = running.startedAt;
+            core.transforms.endRun(run, running);
+        }
+    }
+
     /** {@return when an idle worker must call {@link #nextTask}} Each event can change the answer. */
     public long nextTaskAt() {
         return core.startsTransforms() ? core.scheduler.nextAt() : Times.NEVER;

@@ -10,6 +10,7 @@
  *   <li>{@code polled} adds the record to its {@code PartitionQueue}. {@code MemoryBudget} decides whether the lane
  *       fetches more. A share group uses {@code acquired} instead, and {@code AcquisitionSize} decides how many.
  *   <li>{@code nextTask} gives it to a worker. {@code Scheduler} chooses the partition, and {@code Backlog} the record.
+ *       A single worker then continues with the next records in a {@code Run}, until any other event ends that.
  *   <li>{@code transformed} stores its outputs. After an exception, {@code failed} applies the {@code Verdict} of
  *       {@code FailureRules} instead.
  *   <li>{@code takeTurn}, {@code begin} and {@code nextStep} give the outputs to a producer. {@code Turns} orders the

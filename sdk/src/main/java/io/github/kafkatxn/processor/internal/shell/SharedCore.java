@@ -11,6 +11,7 @@ import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.core.Phase;
 import io.github.kafkatxn.processor.internal.core.ProducerView;
 import io.github.kafkatxn.processor.internal.core.Result;
+import io.github.kafkatxn.processor.internal.core.Run;
 import io.github.kafkatxn.processor.internal.core.SendStep;
 import io.github.kafkatxn.processor.internal.core.StatusView;
 import io.github.kafkatxn.processor.internal.core.Task;
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Shares the core between the threads of a lane, and lets them wait for it. Each part receives only the access for its
  * own view of the core. No caller wakes a thread: after each event, this class asks the core who has work.
+ *
+ * <p>A single worker goes through a {@link Run} of records without the lock. Each thread that takes the lock first ends
+ * that run, so the core is up to date whenever a thread uses it.
  *
  * <p>A function that receives a view runs under the lock. It must not block, log, or call the application.
  */
@@ -56,6 +60,9 @@ public final class SharedCore {
     @GuardedBy("lock")
     private @Nullable Throwable damage;
 
+    @GuardedBy("lock")
+    private @Nullable OpenRun run;
+
     public SharedCore(LaneCore core, Clock clock) {
         this.core = core;
         this.clock = clock;
@@ -77,6 +84,7 @@ public final class SharedCore {
         public final <T> T ask(Function<V, T> question) {
             lock.lock();
             try {
+                endRun();
                 return question.apply(view);
             } finally {
                 lock.unlock();
@@ -87,6 +95,7 @@ public final class SharedCore {
         public final <T> T decide(Function<V, T> event) {
             lock.lock();
             try {
+                endRun();
                 T answer = event.apply(view);
                 wakeThreads();
                 return answer;
@@ -107,6 +116,7 @@ public final class SharedCore {
         public final void awaitUntil(long deadline, Predicate<V> condition) throws InterruptedException {
             lock.lock();
             try {
+                endRun();
                 while (!condition.test(view) && clock.nanos() < deadline) {
                     awaitChangeUntil(deadline);
                 }
@@ -120,6 +130,7 @@ public final class SharedCore {
             long deadline = clock.nanos() + timeout.toNanos();
             lock.lock();
             try {
+                endRun();
                 long before = core.changes();
                 while (core.changes() == before && clock.nanos() < deadline) {
                     awaitChangeUntil(deadline);
@@ -162,6 +173,9 @@ public final class SharedCore {
 
     /** For the workers. */
     public final class ForWorkers extends Access<WorkerView> {
+        /** Only the worker uses this. In a lane with several workers, it is always null. */
+        private @Nullable OpenRun ownRun;
+
         private ForWorkers(WorkerView view) {
             super(view);
         }
@@ -170,11 +184,13 @@ public final class SharedCore {
         public @Nullable Task take() throws InterruptedException {
             lock.lock();
             try {
+                endRun();
                 while (!view.isClosed()) {
                     long now = clock.nanos();
                     Task task = view.nextTask(now);
                     if (task != null) {
                         wakeThreads();
+                        beginRun(task);
                         return task;
                     }
                     // Another lane may have opened the throttle since the last question.
@@ -196,8 +212,20 @@ public final class SharedCore {
             }
         }
 
-        /** Reports a success and waits for the next task, so that a worker takes the lock once for each record. */
+        @GuardedBy("lock")
+        private void beginRun(Task task) {
+            Run allowed = view.runFrom(task);
+            run = allowed == null ? null : new OpenRun(allowed);
+            ownRun = run;
+        }
+
+        /** Reports a success and waits for the next task, with one turn of the lock at most. */
         public @Nullable Task takeAfter(Task task, Result result) throws InterruptedException {
+            OpenRun open = ownRun;
+            Task next = open == null ? null : open.next(task, result, clock.nanos());
+            if (next != null) {
+                return next;
+            }
             lock.lock();
             try {
                 tell(core -> core.transformed(task, result));
@@ -277,6 +305,7 @@ public final class SharedCore {
     private <T> void apply(Consumer<T> event, T target) {
         lock.lock();
         try {
+            endRun();
             event.accept(target);
             wakeThreads();
         } catch (RuntimeException | Error e) {
@@ -291,6 +320,9 @@ public final class SharedCore {
     public void advanceTo(Phase phase) {
         lock.lock();
         try {
+            if (run != null) {
+                run.close();
+            }
             core.advanceTo(phase);
             wakeThreads();
         } finally {
@@ -305,6 +337,22 @@ public final class SharedCore {
             return damage;
         } finally {
             lock.unlock();
+        }
+    }
+
+    /** Each use of the core begins with this, also after a wait. */
+    @GuardedBy("lock")
+    private void endRun() {
+        OpenRun open = run;
+        if (open == null) {
+            return;
+        }
+        run = null;
+        try {
+            open.reportTo(core.workers());
+        } catch (RuntimeException | Error e) {
+            damaged(e);
+            throw e;
         }
     }
 
@@ -334,5 +382,6 @@ public final class SharedCore {
     @SuppressWarnings("WaitNotInLoop") // Each caller has the loop.
     private void awaitChangeUntil(long time) throws InterruptedException {
         changed.await(time - clock.nanos(), TimeUnit.NANOSECONDS);
+        endRun();
     }
 }

@@ -40,6 +40,11 @@ public final class SharedThrottle implements Throttle {
     }
 
     @Override
+    public boolean isFree(long now) {
+        return free;
+    }
+
+    @Override
     public synchronized long heldUntil() {
         return limit.heldUntil();
     }

@@ -7,6 +7,7 @@ import io.github.kafkatxn.processor.internal.core.Consequence;
 import io.github.kafkatxn.processor.internal.core.Fate;
 import io.github.kafkatxn.processor.internal.core.LaneCore;
 import io.github.kafkatxn.processor.internal.core.Result;
+import io.github.kafkatxn.processor.internal.core.Run;
 import io.github.kafkatxn.processor.internal.core.Task;
 import io.github.kafkatxn.processor.internal.core.Times;
 import io.github.kafkatxn.processor.internal.core.Verdict;
@@ -75,7 +76,45 @@ final class SimulatedWorker {
         } else {
             world.note("transform starts", task.records);
             ledger.started(task);
+            Run run = core.workers().runFrom(task);
+            if (run != null) {
+                follow(run);
+            }
         }
+    }
+
+    /**
+     * Any other step ends a run, so it is part of this one. Only the time and the throttle can change meanwhile. Its
+     * last task ends in a later step, and can fail or be slow.
+     */
+    private void follow(Run run) {
+        for (int left = world.oneOf(0, 1, 5, 100); left > 0 && succeedsInRun(); left--) {
+            Entry entry = ledger.records.get(task.first).entry;
+            Result result = new Result(entry.outputs(), entry.outputBytes, Fate.PROCESSED);
+            world.now += world.fault(5) ? Duration.ofMillis(4).toNanos() : 0;
+            if (world.fault(1)) {
+                world.note("another lane is refused", "");
+                world.refusedUntil = world.now + Duration.ofMillis(100).toNanos();
+                world.throttle.holdUntil(world.refusedUntil);
+            }
+            Task next = run.next(task, result, world.now);
+            // Another thread can end the run before the worker has started the next task.
+            if (next == null || world.chance(3)) {
+                break;
+            }
+            world.note("run continues", next.records);
+            ledger.ended(task);
+            ledger.setResult(task.first, result);
+            ledger.hasSucceeded = true;
+            task = next;
+            ledger.started(task);
+        }
+        core.workers().endRun(run, task);
+    }
+
+    private boolean succeedsInRun() {
+        return world.now >= world.brokenUntil
+                && ledger.records.get(task.first).entry.nature != ModelBroker.Nature.FAILS_ITS_TRANSFORM;
     }
 
     private void end(Held first) {
