@@ -206,7 +206,8 @@ public final class ProcessorBuilder<P extends Processor> {
      *
      * <p>A transaction can end earlier, for example if it has 50,000 records, if it needs much of the heap, or if it is
      * large compared with the recent speed of the lane. If it has 1,000 records and more are waiting, the interval is
-     * at least 50 ms.
+     * at least 50 ms. While a consumer group is at least 5,000 records behind, it is at least 250 ms. A stop or a
+     * rebalance ends the transaction at once.
      *
      * @param interval from 0 to half of {@code transaction.timeout.ms}
      * @return this

@@ -7,6 +7,11 @@ final class CommitInterval {
     /** During a backlog, a transaction sends at least this long. With fewer commits, the lane catches up sooner. */
     private static final long BACKLOG = Duration.ofMillis(50).toNanos();
 
+    /** While this many records wait, here or at the brokers, a longer transaction delays none of them much more. */
+    private static final long DEEP_RECORDS = 5_000;
+
+    private static final long DEEP_BACKLOG = Duration.ofMillis(250).toNanos();
+
     /**
      * A commit writes a replicated marker to each of its partitions, so a lane writes about one marker in this time.
      */
@@ -47,11 +52,17 @@ final class CommitInterval {
         start = now + Math.max(0, BACKLOG - current);
     }
 
-    long endOf(TransactionContents transaction) {
+    long endOf(TransactionContents transaction, long now) {
         int size = transaction.records.size();
         boolean hasFullStep = transaction.bytes >= transaction.maxBytes || transaction.acknowledgedBytes > 0;
-        boolean hasBacklog = (size >= Pace.RECORDS_AT_ONCE || hasFullStep) && memory.records() > size;
-        return hasBacklog ? Math.max(start + current, transaction.begunAt + BACKLOG) : start + current;
+        long usual = start + current;
+        if (size < Pace.RECORDS_AT_ONCE && !hasFullStep) {
+            return usual;
+        }
+        if (memory.leavesRoomToFetch(transaction) && memory.comingRecords(now) >= DEEP_RECORDS) {
+            return Math.max(usual, transaction.begunAt + DEEP_BACKLOG);
+        }
+        return memory.records() > size ? Math.max(usual, transaction.begunAt + BACKLOG) : usual;
     }
 
     /**

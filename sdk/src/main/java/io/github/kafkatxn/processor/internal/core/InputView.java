@@ -44,6 +44,16 @@ public final class InputView extends CoreView {
         }
     }
 
+    /** The consumer is this many offsets behind, after the last poll. Transactions are longer in a deep backlog. */
+    public void behind(PartitionQueue queue, long lag) {
+        queue.behind(lag);
+    }
+
+    /** {@return whether the consumer has not yet read all that it was {@link #behind}} */
+    public boolean isBehind(PartitionQueue queue) {
+        return queue.unread() > 0;
+    }
+
     /** Adds records that each have a queue of their own. The input can fetch no others before their commit. */
     public void acquired(List<BufferedRecord> records, long now) {
         core.acquisitions.acquired(records, now);

@@ -105,7 +105,7 @@ final class Turns {
                 || memory.hasManyOutputs()
                 || partitions.stream().anyMatch(PartitionQueue::isUrgent);
         if (transaction.bytes >= transaction.maxBytes) {
-            if (!urgent && !quota.isThrottled(now) && now < interval.endOf(transaction) && hasMore(transaction)) {
+            if (!urgent && !quota.isThrottled(now) && now < interval.endOf(transaction, now) && hasMore(transaction)) {
                 return new SendStep.Flush();
             }
             room = 0;
@@ -117,7 +117,7 @@ final class Turns {
         boolean oneByOne = pace.sendsOneByOne();
         List<BufferedRecord> records = fill(transaction, Math.min(room, oneByOne ? 1 : Pace.RECORDS_AT_ONCE));
         // The interval depends on the records that the transaction has taken, because they show a backlog.
-        long endAt = !mayEnd ? Times.NEVER : urgent ? now : interval.endOf(transaction);
+        long endAt = !mayEnd ? Times.NEVER : urgent ? now : interval.endOf(transaction, now);
         if (records.isEmpty()) {
             boolean ends = endAt <= now || (exhausted && mayEnd);
             return ends ? end(transaction, now) : new SendStep.Wait(Math.min(endAt, now + CHECK_INTERVAL));

@@ -175,9 +175,13 @@ public final class GroupInput implements Input {
             long maxBytes = shared.ask(InputView::pollBytes);
             limit.beforePoll(maxBytes);
             ConsumerRecords<byte[], byte[]> polled = member.consumer().poll(timeout);
+            boolean mayHaveMore = limit.wasReached(polled);
             limit.afterPoll(polled, maxBytes);
             disconnects.check();
             add(polled);
+            if (mayHaveMore) {
+                lag.noteBacklog(member.consumer(), assignment.queues, polled);
+            }
             idlePositions.check(
                     member.consumer(), assignment.queues.values().stream().filter(positions::isReadable));
         } catch (InvalidOffsetException e) {

@@ -10,6 +10,7 @@ import io.github.kafkatxn.processor.internal.shell.SharedCore;
 import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -18,10 +19,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.WakeupException;
 import org.slf4j.Logger;
 
 /**
@@ -107,6 +112,32 @@ final class GroupLag {
         } catch (KafkaException e) {
             LOG.debug("{}: cannot ask for the ends of the partitions", lane, e);
         }
+    }
+
+    /**
+     * Tells the core how far the consumer is behind in the largest partition of a full poll. The consumer knows that
+     * from its fetches. With the consumer protocol, the answer comes from another thread, so this method asks only
+     * after the consumer has read all that it was behind before.
+     */
+    void noteBacklog(
+            Consumer<?, ?> consumer, Map<TopicPartition, PartitionQueue> queues, ConsumerRecords<?, ?> polled) {
+        PartitionQueue queue = polled.partitions().stream()
+                .max(Comparator.comparingInt(each -> polled.records(each).size()))
+                .map(queues::get)
+                .orElse(null);
+        if (queue == null || shared.ask(core -> core.isBehind(queue))) {
+            return;
+        }
+        long lag;
+        try {
+            lag = consumer.currentLag(queue.partition).orElse(0);
+        } catch (InterruptException | WakeupException e) {
+            throw e;
+        } catch (KafkaException | IllegalStateException e) {
+            LOG.debug("{}: the consumer may have lost {}", lane, queue, e);
+            return;
+        }
+        shared.tell(core -> core.behind(queue, lag));
     }
 
     /** If the end offset of a recreated topic equals the position in the old topic, no fetch or commit fails. */

@@ -69,6 +69,11 @@ final class PollLimit {
         full = false;
     }
 
+    /** {@return whether a poll has returned as many records as it could} Ask before {@link #afterPoll}. */
+    boolean wasReached(ConsumerRecords<byte[], byte[]> polled) {
+        return polled.count() >= records;
+    }
+
     /** Chooses as many records for the next poll as fill half of the limit, but at most twice as many as before. */
     void afterPoll(ConsumerRecords<byte[], byte[]> polled, long maxBytes) {
         for (ConsumerRecord<byte[], byte[]> record : Polls.records(polled)) {

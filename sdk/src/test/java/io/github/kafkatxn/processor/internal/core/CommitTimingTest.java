@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -42,6 +43,67 @@ class CommitTimingTest extends CoreFixture {
         assertThat(commit().hasBacklog()).isTrue();
         add(2_000);
         assertThat(commit().hasBacklog()).isFalse();
+    }
+
+    @Test
+    void whileTheConsumerIsFarBehindATransactionWaitsForFurtherPolls() {
+        add(2_000);
+        core.input().behind(queue, 100_000);
+        long before = now;
+
+        fill();
+
+        assertThat(now - before).isEqualTo(millis(250));
+    }
+
+    @Test
+    void aLongTransactionEndsWithItsBurst() {
+        TransactionContents transaction = waitForFurtherPolls();
+
+        add(9_500);
+
+        assertThat(sendAll(transaction)).isEqualTo(new SendStep.End());
+        assertThat(transaction.records()).hasSize(11_500);
+    }
+
+    @Test
+    void aRebalanceEndsALongTransaction() {
+        TransactionContents transaction = waitForFurtherPolls();
+        core.input().leave(List.of(queue));
+        assertThat(sendAll(transaction)).isEqualTo(new SendStep.End());
+    }
+
+    @Test
+    void aStopEndsALongTransaction() {
+        TransactionContents transaction = waitForFurtherPolls();
+        core.advanceTo(Phase.STOPPING);
+        assertThat(sendAll(transaction)).isEqualTo(new SendStep.End());
+    }
+
+    @Test
+    void theLagOfAStuckPartitionDoesNotLengthenTheTransactionsOfOthers() {
+        PartitionQueue stuck = assign();
+        poll(stuck, 1);
+        failNext(new Verdict.Outage(FAILURE), 0);
+        now += millis(2_000);
+        core.workers().nextTask(now);
+        poll(stuck, 6_000);
+        core.input().behind(stuck, 100_000);
+        add(2_000);
+        long before = now;
+
+        fill();
+
+        assertThat(now - before).isEqualTo(millis(50));
+    }
+
+    @Test
+    void aTransactionThatFillsTheMemoryDoesNotWaitForPollsThatCannotCome() {
+        poll(queue, 1_000, null, new byte[64 << 10]);
+        transformAll();
+        core.input().behind(queue, 100_000);
+
+        assertThat(sendAll(begin())).isEqualTo(new SendStep.End());
     }
 
     @Test
@@ -169,6 +231,23 @@ class CommitTimingTest extends CoreFixture {
         assertThat(core.producers().nextStep(second, now)).isInstanceOf(SendStep.Wait.class);
         core.producers().committed(first, now);
         assertThat(core.producers().nextStep(second, now)).isEqualTo(new SendStep.Offsets());
+    }
+
+    private TransactionContents waitForFurtherPolls() {
+        add(2_000);
+        core.input().behind(queue, 9_500);
+        TransactionContents transaction = begin();
+        now += millis(40);
+        assertThat(sendAll(transaction)).isInstanceOf(SendStep.Wait.class);
+        return transaction;
+    }
+
+    /** {@return the first step that sends nothing} No time passes. */
+    private SendStep sendAll(TransactionContents transaction) {
+        return Stream.generate(() -> core.producers().nextStep(transaction, now))
+                .filter(step -> !(step instanceof SendStep.Send))
+                .findFirst()
+                .orElseThrow();
     }
 
     private void add(int count) {

@@ -125,6 +125,10 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
         assignment.position = to;
         world.note("polled", records);
         core.input().polled(assignment.queue, records, new OffsetAndMetadata(to), world.now);
+        if (world.fault(2)) {
+            // Aborted or compacted records have offsets too, so the lag can promise records that never come.
+            core.input().behind(assignment.queue, 10_000);
+        }
     }
 
     private void acquire(ModelBroker.Log log) {
