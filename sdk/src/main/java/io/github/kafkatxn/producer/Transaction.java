@@ -57,12 +57,13 @@ import org.slf4j.LoggerFactory;
  * {@link #sendShareAcknowledgementsToTransaction}, the transaction stays usable. If an interceptor throws, Kafka only
  * logs the exception and still sends the record. If an interceptor returns null, the transaction fails.
  *
- * <p>After a failed commit, follow the action of the error. A commit without a response cannot be aborted.
+ * <p>After a failed commit, follow the action of the error. A commit without a response cannot be aborted. In a
+ * try-with-resources statement, {@link #close()} aborts the transaction after a failure or an exception.
  *
  * @param <K> key type
  * @param <V> value type
  */
-public final class Transaction<K, V> {
+public final class Transaction<K, V> implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionalProducer.class);
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
@@ -319,16 +320,32 @@ public final class Transaction<K, V> {
     /**
      * Aborts the transaction. Its records never become visible to read_committed consumers, and the producer can begin
      * the next transaction. Waits for the response of the coordinator, at most the
-     * {@linkplain ProducerSettings#callTimeout() call timeout}. If {@link #commit()} has already aborted the
-     * transaction, this call succeeds.
+     * {@linkplain ProducerSettings#callTimeout() call timeout}. If {@link #commit()} or {@link #close()} has already
+     * aborted the transaction, this call succeeds.
      *
      * @return success after the abort. {@code RETRY_CALL} if the response did not arrive in time; after at most three
      *     unanswered aborts, the action is {@code RECREATE}. After any other failure, follow the action of the error.
      *     Never {@link TxnResult.Abortable}
      */
     public TxnResult<TransactionStats> abort() {
-        TxnError refused = end.abortedByCommit() ? null : refusal(Operation.ABORT);
+        TxnError refused = end.isAlreadyAborted() ? null : refusal(Operation.ABORT);
         return refused != null ? TxnResult.failure(refused) : end.abort(core.deadline());
+    }
+
+    /**
+     * Aborts the transaction if it is still open, and waits as {@link #abort()} does. Does nothing after a commit or an
+     * abort. <strong>It never aborts a commit in doubt:</strong> repeat {@link #commit()}, or recreate the producer.
+     *
+     * <p>If the abort fails, this method logs the error. The next {@link TransactionalProducer#beginTransaction()} then
+     * returns {@code RECREATE}. This method does not move a consumer back to the records of the transaction.
+     */
+    @Override
+    public void close() {
+        if (!core.isCurrent(this) || core.state() == ProducerState.COMMIT_PENDING) {
+            return;
+        }
+        abort().error()
+                .ifPresentOrElse(error -> LOG.warn("{}: {}", transactionalId(), error.message()), end::abortedByClose);
     }
 
     /** {@return the first failure of this transaction, if there is one} Any thread may call this. */

@@ -30,8 +30,10 @@ final class TransactionEnd<K, V> {
     private final ProducerCore<K, V> core;
     private final Transaction<K, V> transaction;
     private boolean offsetsUnanswered;
-    private boolean abortedByCommit;
     private int unansweredAborts;
+
+    /** A commit or a close has aborted the transaction. The caller may still follow the action, and abort it. */
+    private boolean alreadyAborted;
 
     /** Whether the last commit that was sent has no known outcome. */
     private boolean inDoubt;
@@ -48,8 +50,12 @@ final class TransactionEnd<K, V> {
         offsetsUnanswered = core.offsets.holdsUpAbort(exception);
     }
 
-    boolean abortedByCommit() {
-        return abortedByCommit;
+    boolean isAlreadyAborted() {
+        return alreadyAborted;
+    }
+
+    void abortedByClose() {
+        alreadyAborted = true;
     }
 
     /** {@return why an operation does not fit the state of the transaction, or null} */
@@ -112,8 +118,8 @@ final class TransactionEnd<K, V> {
     }
 
     TxnResult<TransactionStats> abort(Deadline deadline) {
-        if (abortedByCommit) {
-            abortedByCommit = false;
+        if (alreadyAborted) {
+            alreadyAborted = false;
             return TxnResult.success(transaction.stats());
         }
         if (!core.prepareEnd(ProducerState.ABORT_PENDING)) {
@@ -171,7 +177,7 @@ final class TransactionEnd<K, V> {
         }
         TxnError error = transaction.fail(ErrorClassifier.classify(Operation.COMMIT, failure, Condition.ABORTED));
         ended(Outcome.ABORTED, error);
-        abortedByCommit = true;
+        alreadyAborted = true;
         return TxnResult.failure(error);
     }
 

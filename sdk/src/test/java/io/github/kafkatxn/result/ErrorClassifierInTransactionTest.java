@@ -179,6 +179,6 @@ class ErrorClassifierInTransactionTest {
                 row(call, Errors.INVALID_PRODUCER_EPOCH, USABLE, APPLICATION_RECOVERABLE, RECREATE),
                 row(call, Errors.NOT_LEADER_OR_FOLLOWER, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(call, Errors.UNSUPPORTED_VERSION, USABLE, INVALID_CONFIGURATION, STOP)
-                        .withMessage("for at-least-once, use a ShareProcessor"));
+                        .withMessage("with a ledger, see ledgerTopicPrefix; with atLeastOnce()"));
     }
 }

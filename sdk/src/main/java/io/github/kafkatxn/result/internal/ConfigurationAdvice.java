@@ -108,7 +108,8 @@ final class ConfigurationAdvice {
             return "the metadata of the offsets (at most the broker's offset.metadata.max.bytes)";
         } else if (cause instanceof UnsupportedVersionException) {
             return operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS
-                    ? "the version of Kafka, or your code (for at-least-once, use a ShareProcessor with atLeastOnce())"
+                    ? "the version of Kafka, or your code (a ShareProcessor is exactly-once on released brokers with a"
+                            + " ledger, see ledgerTopicPrefix; with atLeastOnce() it needs none, but can write outputs twice)"
                     : "the version of the brokers or the setting that needs a newer one";
         } else if (cause.getClass().getName().equals(Bootstrap.RESOLUTION_EXCEPTION)) {
             return "bootstrap.servers";

@@ -76,6 +76,23 @@ abstract class CommitContract extends ProducerFixture {
     }
 
     @Test
+    void closeAbortsAnOpenTransactionAndLeavesACommittedOne() {
+        String out = topic("out");
+        TransactionalProducer<String, String> producer = ready(settings());
+
+        Transaction<String, String> open = beginWithRecord(producer, out, "a");
+        open.close();
+        try (Transaction<String, String> next = beginWithRecord(producer, out, "b")) {
+            assertThat(open.abort().isSuccess()).as("an abort after close").isTrue();
+            open.close();
+            next.commit().orElseThrow();
+        }
+
+        assertThat(probe().committedValues(out)).containsExactly("b");
+        assertCanCommit(producer);
+    }
+
+    @Test
     void emptyTransactionsCanBeCommittedAndAborted() {
         TransactionalProducer<String, String> producer = ready(settings());
 
@@ -118,6 +135,7 @@ abstract class CommitContract extends ProducerFixture {
             assertThat(unanswered.inDoubt()).isTrue();
             assertThat(doubts).containsExactly(unanswered);
 
+            transaction.close();
             assertRejectedInDoubt(error(transaction.abort()));
             assertRejectedInDoubt(error(producer.beginTransaction()));
             assertRejectedInDoubt(rejection(transaction.send(new ProducerRecord<>(out, "b"))));
