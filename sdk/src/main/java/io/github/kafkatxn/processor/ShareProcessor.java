@@ -1,6 +1,9 @@
 package io.github.kafkatxn.processor;
 
-import io.github.kafkatxn.processor.internal.preflight.ShareGroupSetup;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.admin.ShareGroupCorrection;
+import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.processor.internal.preflight.ShareGroupConfig;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import java.time.Duration;
@@ -81,14 +84,17 @@ public final class ShareProcessor extends Processor {
      */
     public void configureGroup(Duration timeout) {
         checkTimeout("the timeout", timeout);
-        Map<String, String> changed = ShareGroupSetup.apply(
-                settings.adminProperties(settings.name + "/configure", timeout),
-                settings.groupId,
-                settings.maxDeliveries,
-                settings.replayTopic,
-                timeout);
-        if (!changed.isEmpty()) {
-            LOG.info("{}: changed settings of the share group {} to {}", settings.name, settings.groupId, changed);
+        try (ClusterAdmin admin = ClusterAdmin.lasting(
+                settings.adminProperties(settings.name + "/configure", timeout), waited -> false)) {
+            Map<String, String> changed = ShareGroupCorrection.apply(
+                    admin,
+                    settings.groupId,
+                    values -> new ShareGroupConfig(settings.groupId, values)
+                            .corrections(settings.maxDeliveries, settings.replayTopic),
+                    Deadline.in(timeout));
+            if (!changed.isEmpty()) {
+                LOG.info("{}: changed settings of the share group {} to {}", settings.name, settings.groupId, changed);
+            }
         }
     }
 

@@ -1,5 +1,10 @@
 package io.github.kafkatxn.processor.internal.preflight;
 
+import static io.github.kafkatxn.internal.admin.ShareGroupCorrection.DELIVERY_LIMIT;
+import static io.github.kafkatxn.internal.admin.ShareGroupCorrection.ISOLATION;
+import static io.github.kafkatxn.internal.admin.ShareGroupCorrection.RESET;
+
+import io.github.kafkatxn.internal.admin.ShareGroupCorrection;
 import io.github.kafkatxn.result.PreflightProblem;
 import io.github.kafkatxn.result.PreflightProblem.Severity;
 import java.util.ArrayList;
@@ -19,17 +24,10 @@ import org.jspecify.annotations.Nullable;
  * @param values without the settings that the broker does not report
  */
 public record ShareGroupConfig(String groupId, Map<String, String> values) {
-    static final String DELIVERY_LIMIT = "share.delivery.count.limit";
-
     private static final String RENEWALS = "share.renew.acknowledge.enable";
-    private static final String ISOLATION = "share.isolation.level";
-    private static final String RESET = "share.auto.offset.reset";
 
     /** The highest delivery limit that brokers allow by default. */
     private static final int SAFE_DELIVERY_LIMIT = 10;
-
-    /** A setting with an unsafe value, and the value that it needs. */
-    record Correction(String name, String value, Severity severity, String consequence) {}
 
     /** Asks a broker for the settings. The group need not exist. */
     public static KafkaFuture<ShareGroupConfig> describe(Admin admin, String groupId) {
@@ -64,11 +62,10 @@ public record ShareGroupConfig(String groupId, Map<String, String> values) {
     /** {@return a problem for each unsafe setting} A processor does not start with an error. */
     public List<PreflightProblem> problems(int maxDeliveries, @Nullable String replayTopic) {
         List<PreflightProblem> problems = new ArrayList<>();
-        for (Correction each : corrections(maxDeliveries, replayTopic)) {
+        for (ShareGroupCorrection each : corrections(maxDeliveries, replayTopic)) {
             problems.add(new PreflightProblem(
                     each.severity(),
-                    "The share group " + groupId + " has " + each.name() + "=" + values.get(each.name()) + ", "
-                            + each.consequence() + ". Set " + each.name() + "=" + each.value()
+                    each.describe(groupId, values)
                             + ": call configureGroup() before the start (Spring Boot: configure-group=true)"));
         }
         if (deliveryLimit().isEmpty()) {
@@ -88,36 +85,30 @@ public record ShareGroupConfig(String groupId, Map<String, String> values) {
                 + " needs. Add the ACL DescribeConfigs for the group with kafka-acls.sh";
     }
 
-    List<Correction> corrections(int maxDeliveries, @Nullable String replayTopic) {
-        List<Correction> corrections = new ArrayList<>();
+    public List<ShareGroupCorrection> corrections(int maxDeliveries, @Nullable String replayTopic) {
+        List<ShareGroupCorrection> corrections = new ArrayList<>();
         if (replayTopic != null && !has(RESET, "earliest")) {
-            corrections.add(new Correction(
+            corrections.add(new ShareGroupCorrection(
                     RESET, "earliest", Severity.ERROR, "so it can skip the replays in replayTopic=" + replayTopic));
-        } else if (startsAtLatest()) {
-            corrections.add(
-                    new Correction(
-                            RESET,
-                            "earliest",
-                            Severity.WARNING,
-                            "so it skips old records, and can skip records that arrive while all instances are stopped or paused"));
+        } else {
+            ShareGroupCorrection.ofReset(values).ifPresent(corrections::add);
         }
         if (replayTopic != null && !has(ISOLATION, "read_committed")) {
-            corrections.add(new Correction(
+            corrections.add(new ShareGroupCorrection(
                     ISOLATION,
                     "read_committed",
                     Severity.ERROR,
                     "so it also reads the aborted replays in replayTopic=" + replayTopic));
-        } else if (has(ISOLATION, "read_uncommitted")) {
-            corrections.add(new Correction(
-                    ISOLATION, "read_committed", Severity.WARNING, "so it reads records of aborted transactions"));
+        } else {
+            ShareGroupCorrection.ofIsolation(values).ifPresent(corrections::add);
         }
         if (!allowsRenewals()) {
-            corrections.add(new Correction(
+            corrections.add(new ShareGroupCorrection(
                     RENEWALS, "true", Severity.ERROR, "so the processor cannot renew the locks of slow records"));
         }
         int limit = deliveryLimit().orElse(Integer.MAX_VALUE);
         if (limit <= maxDeliveries) {
-            corrections.add(new Correction(
+            corrections.add(new ShareGroupCorrection(
                     DELIVERY_LIMIT,
                     Integer.toString(Math.max(SAFE_DELIVERY_LIMIT, maxDeliveries + 1)),
                     limit < maxDeliveries ? Severity.ERROR : Severity.WARNING,

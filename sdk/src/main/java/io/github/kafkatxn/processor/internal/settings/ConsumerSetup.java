@@ -1,8 +1,8 @@
 package io.github.kafkatxn.processor.internal.settings;
 
 import io.github.kafkatxn.internal.config.ConfigVariables;
+import io.github.kafkatxn.internal.config.ConsumerRules;
 import io.github.kafkatxn.internal.config.PropertyChecks;
-import io.github.kafkatxn.internal.config.Timeouts;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -15,21 +15,6 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /** Completes and checks the properties of the consumers. */
 final class ConsumerSetup {
-
-    /** Properties of consumers that are configured for the whole share group on the broker. */
-    private static final Map<String, String> SHARE_GROUP_CONFIGS = Map.of(
-            ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "share.auto.offset.reset",
-            ConsumerConfig.ISOLATION_LEVEL_CONFIG, "share.isolation.level",
-            ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, "share.session.timeout.ms",
-            ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, "share.heartbeat.interval.ms");
-
-    private static final List<String> NOT_FOR_SHARE_CONSUMERS = List.of(
-            ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
-            ConsumerConfig.GROUP_INSTANCE_ID_CONFIG,
-            ConsumerConfig.GROUP_PROTOCOL_CONFIG,
-            ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG,
-            ConsumerConfig.INTERCEPTOR_CLASSES_CONFIG,
-            ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG);
 
     final Map<String, Object> properties;
 
@@ -118,67 +103,15 @@ final class ConsumerSetup {
                         + ". Set the group id only"
                         + " with builder(...) (Spring Boot: kafka-txn.processors.<bean>.group-id)");
         Checks.rejectSerdes(all, "key.deserializer", "value.deserializer");
-        Timeouts.addLoginTimeouts(all);
-        // Otherwise reading a deleted topic would create it again.
-        all.putIfAbsent(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
-        // The consumer keeps a response of each broker in memory, in addition to the records of the lane.
-        // This part of the heap is small, because other processors may use the same heap.
-        long partOfHeap = Runtime.getRuntime().maxMemory() / 128 / options.lanes;
-        all.putIfAbsent(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, (int)
-                Math.max(1 << 20, Math.min(ConsumerConfig.DEFAULT_FETCH_MAX_BYTES, partOfHeap)));
+        ConsumerRules rules = new ConsumerRules("processor", options.lanes);
         if (options.shareGroup) {
-            SHARE_GROUP_CONFIGS.forEach((name, config) -> Checks.require(
-                    !all.containsKey(name),
-                    name + " is not a setting of a share consumer: set " + config + " of the group on the broker"));
-            NOT_FOR_SHARE_CONSUMERS.forEach(
-                    name -> Checks.require(!all.containsKey(name), name + " is not a setting of a share consumer"));
-            Checks.require(
-                    !all.containsKey(ConsumerConfig.SHARE_ACQUIRE_MODE_CONFIG),
-                    ConsumerConfig.SHARE_ACQUIRE_MODE_CONFIG + " cannot be set: the processor chooses it");
-            fix(
-                    all,
-                    ConsumerConfig.SHARE_ACKNOWLEDGEMENT_MODE_CONFIG,
-                    "explicit",
-                    "the processor acknowledges a record only when it commits the outputs");
-            addShareTimeouts(all);
+            rules.applyToShareGroup(all);
             return all;
         }
-        fix(
-                all,
-                ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
-                "false",
-                "the processor commits offsets in its transactions. Other commits would skip records");
-        fix(
-                all,
-                ConsumerConfig.ISOLATION_LEVEL_CONFIG,
-                "read_committed",
-                "the processor must not process records of aborted transactions");
-        all.putIfAbsent(ConsumerConfig.RECEIVE_BUFFER_CONFIG, -1);
+        rules.applyToConsumerGroup(all);
         // PollLimit lowers this for large records.
         all.putIfAbsent(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 1_000);
         return all;
-    }
-
-    /** A share consumer asks one broker after the other, so each one should respond soon. */
-    private static void addShareTimeouts(Map<String, Object> properties) {
-        properties.putIfAbsent(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
-        long wait = Timeouts.millis(properties, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG);
-        properties.putIfAbsent(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, (int)
-                Math.min(Integer.MAX_VALUE, Math.max(10_000, 2 * wait)));
-        long request = Timeouts.millis(properties, ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG);
-        Checks.require(
-                request > wait,
-                "request.timeout.ms=" + request + " must be above fetch.max.wait.ms=" + wait
-                        + " in a share group. Otherwise the consumer abandons fetches that can still acquire records");
-    }
-
-    private static void fix(Map<String, Object> properties, String name, String value, String reason) {
-        Object given = properties.put(name, value);
-        // Like Kafka, ignore surrounding blanks, and the case of a boolean.
-        String text = String.valueOf(given).trim();
-        Checks.require(
-                given == null || text.equals(value) || (value.equals("false") && text.equalsIgnoreCase(value)),
-                name + "=" + given + " is not possible: it is always " + value + ", because " + reason);
     }
 
     private static Map<String, Object> parse(Map<String, Object> properties) {
