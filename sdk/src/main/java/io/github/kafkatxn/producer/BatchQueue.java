@@ -113,6 +113,14 @@ final class BatchQueue {
         waiting.removeIf(this::isSlow);
     }
 
+    /** Leaves a batch to the next free producer. The calling producer has taken it, but has sent nothing. */
+    synchronized void giveBack(PendingBatch batch) {
+        leaveFailedBatchesToOthers();
+        (batch.isNew() && !isSlow(batch) ? waiting : failed).addFirst(batch);
+        endIfStopped();
+        notify();
+    }
+
     /** Adds a batch that was not committed. */
     synchronized void addAgain(PendingBatch batch) {
         failed.addLast(batch);

@@ -184,7 +184,7 @@ final class InitDiagnosis {
     private static CoordinatorLookup.Result coordinator(ProducerSettings settings, Deadline deadline) {
         try {
             return CoordinatorLookup.ofTransactionalId(
-                    BrokerConnections.config(settings.properties()), settings.transactionalId(), deadline);
+                    BrokerConnections.config(settings.clientProperties()), settings.transactionalId(), deadline);
         } catch (KafkaException | LinkageError e) {
             return new CoordinatorLookup.Result(false, "unknown (" + e.getMessage() + ")");
         }
@@ -227,7 +227,7 @@ final class InitDiagnosis {
 
     private static Map<String, Object> adminProperties(ProducerSettings settings, Deadline deadline) {
         int millis = (int) Math.max(1, deadline.remaining().toMillis());
-        Map<String, Object> properties = Bootstrap.connectionProperties(settings.properties());
+        Map<String, Object> properties = Bootstrap.connectionProperties(settings.clientProperties());
         properties.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, millis);
         properties.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, millis);
         // The short back-off of the producer is for its coordinator. Here it would only fill the log.

@@ -2,8 +2,8 @@ package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.client.ProducerInternals.Identity;
+import io.github.kafkatxn.internal.client.RenewingClient;
 import io.github.kafkatxn.internal.wire.Deadline;
-import io.github.kafkatxn.internal.wire.LazyConnections;
 import io.github.kafkatxn.internal.wire.RejectedPartitionsException;
 import io.github.kafkatxn.internal.wire.TransactionalIdentity;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
@@ -42,7 +42,7 @@ final class OffsetsSender {
     private final ClientCalls calls;
     private final LateRequests lateRequests;
     private final ListenerNotifier listeners;
-    private final LazyConnections<TransactionalOffsets> wire;
+    private final RenewingClient<TransactionalOffsets> wire;
     private Optional<ProducerInternals> internals;
     private boolean sentByClient;
 
@@ -59,8 +59,7 @@ final class OffsetsSender {
         this.lateRequests = lateRequests;
         this.listeners = listeners;
         this.internals = internals;
-        this.wire = new LazyConnections<>(
-                () -> new TransactionalOffsets(settings.properties()), TransactionalOffsets::close);
+        this.wire = TransactionalOffsets.of(settings.transactionalId(), settings.clientProperties());
     }
 
     /** {@return whether the offsets can travel beside records, because KafkaProducer does not send them} */
@@ -115,8 +114,7 @@ final class OffsetsSender {
                             .anyMatch(offset -> !offset.metadata().isEmpty())) {
                         // After OFFSET_METADATA_TOO_LARGE, KafkaProducer cannot even abort. The open transaction would
                         // block read_committed consumers until its timeout.
-                        wire.get(deadline)
-                                .checkMetadata(offsets, group.groupId(), deadline.within(settings.maxBlock()));
+                        wire.get().checkMetadata(offsets, group.groupId(), deadline.within(settings.maxBlock()));
                     }
                     sendByClient(offsets, group, deadline);
                     return OffsetsPath.TRANSACTION_VERSION_1;
@@ -142,7 +140,7 @@ final class OffsetsSender {
         // Before the first request, because an unanswered request may still have reached the coordinator.
         producer.markTransactionStarted();
         Identity identity = producer.identity();
-        OffsetsRoute route = wire.get(deadline)
+        OffsetsRoute route = wire.get()
                 .send(
                         new TransactionalIdentity(settings.transactionalId(), identity.producerId(), identity.epoch()),
                         offsets,
@@ -191,7 +189,7 @@ final class OffsetsSender {
      * @param deadline when to stop waiting
      */
     void close(Deadline deadline) {
-        wire.close(deadline);
+        wire.close(deadline.remaining());
     }
 
     /** Rejects metadata that no request can contain. KafkaProducer would report only a timeout. */

@@ -1,5 +1,7 @@
 package io.github.kafkatxn.producer;
 
+import io.github.kafkatxn.internal.client.ClientRenewal;
+import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.failure.FullHeap;
 import io.github.kafkatxn.internal.record.RecordParts;
 import io.github.kafkatxn.internal.wire.Deadline;
@@ -16,6 +18,7 @@ import io.github.resilience4j.core.IntervalFunction;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
@@ -26,9 +29,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One producer of a {@link TransactionPool}, with the thread that owns its transactions. It commits one batch after
- * another. If the producer fails, this thread replaces it with a new one that has the same transactional id, which ends
- * the transaction of the old one. If the coordinator cannot write a marker of that transaction, the thread continues
- * with a new transactional id.
+ * another. If the producer fails, or a broker refuses its login, this thread replaces it with a new one that has the
+ * same transactional id, which ends the transaction of the old one. If the coordinator cannot write a marker of that
+ * transaction, the thread continues with a new transactional id.
  */
 final class PooledProducer extends Thread {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionPool.class);
@@ -53,6 +56,7 @@ final class PooledProducer extends Thread {
 
     private final BatchQueue queue;
     private final String firstId;
+    private final ClientRenewal renewal;
     private volatile ProducerSettings settings;
     private int replacedIds;
     private final IntervalFunction backoff =
@@ -72,6 +76,7 @@ final class PooledProducer extends Thread {
         this.queue = queue;
         this.settings = settings;
         this.firstId = settings.transactionalId();
+        this.renewal = new ClientRenewal("the producer " + firstId);
         this.producer = create();
     }
 
@@ -107,6 +112,7 @@ final class PooledProducer extends Thread {
             error = producer.init().error().orElse(null);
         }
         if (error == null) {
+            renewal.watch(producer.metrics().values());
             queue.connected(settings.transactionalId());
             try {
                 commitBatches();
@@ -190,6 +196,10 @@ final class PooledProducer extends Thread {
         while (usable) {
             PendingBatch batch = queue.take(lastDuration);
             if (batch == null) {
+                return;
+            }
+            if (renewal.beginIfDue()) {
+                queue.giveBack(batch);
                 return;
             }
             try {
@@ -302,7 +312,9 @@ final class PooledProducer extends Thread {
     }
 
     private void notCommitted(PendingBatch batch, TxnError failure) {
-        if (failure.action() == Action.STOP) {
+        // A new producer may have renewed credentials. If its init is refused too, the queue rejects the batch.
+        if (failure.action() == Action.STOP
+                && Causes.of(failure.cause()).noneMatch(AuthenticationException.class::isInstance)) {
             batch.reject(failure);
             return;
         }

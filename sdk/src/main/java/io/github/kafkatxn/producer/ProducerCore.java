@@ -60,7 +60,7 @@ final class ProducerCore<K, V> {
         this.offsets = new OffsetsSender(settings, client, internals, calls, lateRequests, listeners);
         this.shareAcknowledgements = new ShareAcknowledgementsSender(
                 internals,
-                settings.properties(),
+                settings.clientProperties(),
                 settings.transactionalId(),
                 settings.maxBlock(),
                 cause -> listeners.retry(Operation.SEND_SHARE_ACKNOWLEDGEMENTS, cause));

@@ -141,6 +141,11 @@ public final class ProducerSettings {
         return properties;
     }
 
+    /** {@return the {@link #properties()} for a new client, which resolves the variables of credentials again} */
+    Map<String, Object> clientProperties() {
+        return ConfigVariables.keepInCredentials(properties, given);
+    }
+
     /** {@return {@code transaction.timeout.ms}: after that long the broker aborts an open transaction by itself} */
     public Duration transactionTimeout() {
         return transactionTimeout;

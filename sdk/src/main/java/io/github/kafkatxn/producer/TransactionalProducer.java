@@ -443,7 +443,7 @@ public final class TransactionalProducer<K, V> implements AutoCloseable {
             value.configure(settings.properties(), false);
             CheckedSerializer<V> configured = value;
             return Bootstrap.create(
-                    settings.properties(), () -> clock.newProducer(settings.properties(), key, configured));
+                    settings.properties(), () -> clock.newProducer(settings.clientProperties(), key, configured));
         } catch (Throwable e) {
             Utils.closeQuietly(key, "key serializer");
             Utils.closeQuietly(value, "value serializer");

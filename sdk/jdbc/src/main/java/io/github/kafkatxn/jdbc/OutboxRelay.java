@@ -66,7 +66,6 @@ final class OutboxRelay {
     private final OutboxSchema schema;
     private final OutboxTables tables;
     private final StrandedRows stranded;
-    private final PositionTopic positions;
     private final ProducerSettings settings;
     private final Hooks hooks;
     private final Duration pollInterval;
@@ -90,6 +89,7 @@ final class OutboxRelay {
 
     private volatile long closedAt;
     private int failures;
+    private PositionTopic positions;
 
     /** The transactional id of the settings is the name of the outbox. */
     OutboxRelay(
@@ -216,14 +216,17 @@ final class OutboxRelay {
     @SuppressWarnings("try") // The resource "ownership" exists only to call release().
     private boolean relay(RelayRow row) throws Exception {
         try (AutoCloseable ownership = tables::release;
-                TopicCheck topics = new TopicCheck(settings.properties());
+                // New settings ask the config providers again, so all clients of this takeover have current
+                // credentials.
                 var created = TransactionalProducer.create(
                         settings.toBuilder()
                                 .transactionalId(row.transactionalId())
                                 .build(),
                         ByteArraySerializer::new,
-                        ByteArraySerializer::new)) {
+                        ByteArraySerializer::new);
+                TopicCheck topics = new TopicCheck(created.settings().properties())) {
             producer = created;
+            positions = new PositionTopic(name, created.settings().properties());
             valueOf(created.init());
             tables.heartbeat();
             long end = positions.prepare();

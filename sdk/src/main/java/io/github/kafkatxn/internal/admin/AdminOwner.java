@@ -1,7 +1,8 @@
 package io.github.kafkatxn.internal.admin;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.kafkatxn.internal.client.RenewingClient;
 import io.github.kafkatxn.internal.config.ClientCreationException;
+import io.github.kafkatxn.internal.failure.Causes;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -11,63 +12,67 @@ import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
-import org.jspecify.annotations.Nullable;
+import org.apache.kafka.common.errors.DisconnectException;
 
-/** Creates and closes one admin client. Each request and each response passes this class. Thread-safe. */
+/**
+ * Creates and closes an admin client, and replaces it after a refused login. Each request and each response passes this
+ * class. Thread-safe.
+ */
 final class AdminOwner {
-    private final Supplier<Admin> constructor;
-
-    @GuardedBy("this")
-    private @Nullable Admin admin;
-
-    @GuardedBy("this")
-    private boolean closed;
+    private final RenewingClient<Admin> admin;
 
     AdminOwner(Supplier<Admin> constructor) {
-        this.constructor = constructor;
+        this.admin = new RenewingClient<>(
+                "the admin client", constructor, client -> client.metrics().values(), Admin::close);
     }
 
     /**
      * Makes one call of the client. The thread of the client may call this method too.
      *
-     * @throws KafkaException if the client cannot be created
+     * @throws KafkaException if the client cannot be created, or after {@link #close}
      */
     <K, V> Map<K, CompletableFuture<V>> send(Function<Admin, Map<K, KafkaFuture<V>>> call) {
         Admin client;
         try {
             client = client();
         } catch (KafkaException e) {
-            throw ClientCreationException.from("admin client", e) instanceof KafkaException failure ? failure : e;
+            throw !admin.isClosed() && ClientCreationException.from("admin client", e) instanceof KafkaException failure
+                    ? failure
+                    : e;
         }
         Map<K, CompletableFuture<V>> responses = new HashMap<>();
-        call.apply(client)
-                .forEach((key, response) ->
-                        responses.put(key, response.toCompletionStage().toCompletableFuture()));
+        call.apply(client).forEach((key, response) -> responses.put(key, follow(response)));
         return responses;
     }
 
-    /** {@return the client, which is created on the first call} Throws the exception of its constructor. */
-    synchronized Admin client() {
-        Admin current = admin;
-        if (current == null) {
-            current = constructor.get();
-            admin = current;
-            if (closed) {
-                current.close(Duration.ZERO);
+    /** A client that another thread is replacing rejects a call as a wrong use, but the next attempt can succeed. */
+    private <V> CompletableFuture<V> follow(KafkaFuture<V> response) {
+        CompletableFuture<V> result = new CompletableFuture<>();
+        var unused = response.whenComplete((value, failure) -> {
+            if (failure == null) {
+                result.complete(value);
+            } else if (isClosing(failure) && !admin.isClosed()) {
+                result.completeExceptionally(
+                        new DisconnectException("the admin client is replaced after a refused login", failure));
+            } else {
+                result.completeExceptionally(failure);
             }
-        }
-        return current;
+        });
+        return result;
+    }
+
+    private static boolean isClosing(Throwable failure) {
+        return Causes.of(failure)
+                .anyMatch(cause -> cause instanceof IllegalStateException
+                        && Causes.message(cause).contains("AdminClient is closing"));
+    }
+
+    /** {@return the client, which is created on the first call} Throws the exception of its constructor. */
+    Admin client() {
+        return admin.get();
     }
 
     void close() {
-        Admin current;
-        synchronized (this) {
-            closed = true;
-            current = admin;
-        }
-        // Without the lock, because close waits for the client's thread, and a callback on it may call send().
-        if (current != null) {
-            current.close(Duration.ZERO);
-        }
+        admin.close(Duration.ZERO);
     }
 }

@@ -1,6 +1,8 @@
 package io.github.kafkatxn.internal.config;
 
+import java.util.HashMap;
 import java.util.Map;
+import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
@@ -28,5 +30,25 @@ public final class ConfigVariables {
                             + properties.get(AbstractConfig.CONFIG_PROVIDERS_CONFIG) + ": " + e.getMessage(),
                     e);
         }
+    }
+
+    /**
+     * Puts the variables back into passwords, keys and certificates. Each new client then asks the providers itself,
+     * and receives renewed credentials.
+     *
+     * @param resolved the properties with the values
+     * @param given the properties of the application
+     * @return the properties for a client
+     */
+    public static Map<String, Object> keepInCredentials(Map<String, Object> resolved, Map<String, Object> given) {
+        Map<String, ConfigDef.ConfigKey> keys = AdminClientConfig.configDef().configKeys();
+        Map<String, Object> properties = new HashMap<>(resolved);
+        given.forEach((name, value) -> {
+            ConfigDef.ConfigKey key = keys.get(name);
+            if (key != null && key.type == ConfigDef.Type.PASSWORD) {
+                properties.put(name, value);
+            }
+        });
+        return Map.copyOf(properties);
     }
 }

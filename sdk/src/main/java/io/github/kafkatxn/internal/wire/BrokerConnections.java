@@ -2,6 +2,7 @@ package io.github.kafkatxn.internal.wire;
 
 import io.github.kafkatxn.internal.client.ClientCompatibility;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -15,6 +16,7 @@ import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.KafkaClient;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.SaslConfigs;
@@ -163,6 +165,11 @@ public final class BrokerConnections {
         if (wasClosed) {
             throw new KafkaException("the producer is closed");
         }
+    }
+
+    /** {@return the metrics of the connections} */
+    public Collection<? extends Metric> metrics() {
+        return metrics.metrics().values();
     }
 
     /**

@@ -5,7 +5,6 @@ import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.internal.wire.ErrorCodeExceptions;
 import io.github.kafkatxn.internal.wire.IdleCache;
 import io.github.kafkatxn.result.RecreatedTopicException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -34,9 +33,9 @@ final class TopicIds {
     private final BrokerConnections connections;
     private final IdleCache<String, Uuid> cache;
 
-    TopicIds(BrokerConnections connections, Duration maxIdle) {
+    TopicIds(BrokerConnections connections, IdleCache<String, Uuid> cache) {
         this.connections = connections;
-        this.cache = new IdleCache<>(maxIdle);
+        this.cache = cache;
     }
 
     /**

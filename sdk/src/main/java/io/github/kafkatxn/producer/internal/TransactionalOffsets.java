@@ -1,7 +1,9 @@
 package io.github.kafkatxn.producer.internal;
 
+import io.github.kafkatxn.internal.client.RenewingClient;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.wire.IdleCache;
 import io.github.kafkatxn.internal.wire.RejectedPartitionsException;
 import io.github.kafkatxn.internal.wire.RetryLoop;
 import io.github.kafkatxn.internal.wire.TransactionalIdentity;
@@ -19,7 +21,7 @@ import org.apache.kafka.common.config.AbstractConfig;
  * Adds input offsets to the transactions of a producer, over additional connections. Sends topic ids if the cluster
  * supports them (KIP-1319). Usually a call needs one request, because topic ids and group coordinators are cached.
  *
- * <p>Only one call at a time. Another thread may call {@link #close} at any time.
+ * <p>Only one call at a time. Another thread may close the connections at any time, which ends a running call.
  */
 public final class TransactionalOffsets {
     private final BrokerConnections connections;
@@ -28,19 +30,39 @@ public final class TransactionalOffsets {
     private final OffsetMetadataCheck metadata;
     private final RetryLoop retries;
 
-    /**
-     * Creates the connections, but does not connect yet.
-     *
-     * @param producerProperties the properties of the {@code KafkaProducer}
-     */
-    public TransactionalOffsets(Map<String, Object> producerProperties) {
+    private TransactionalOffsets(
+            Map<String, Object> producerProperties, Duration maxIdle, IdleCache<String, Uuid> topicIds) {
         AbstractConfig config = BrokerConnections.config(producerProperties);
-        Duration maxIdle = Duration.ofMillis(config.getLong(ProducerConfig.METADATA_MAX_IDLE_CONFIG));
         this.connections = BrokerConnections.open(config);
         this.coordinators = new GroupCoordinators(connections, maxIdle);
-        this.topics = new TopicIds(connections, maxIdle);
+        this.topics = new TopicIds(connections, topicIds);
         this.metadata = new OffsetMetadataCheck(connections, coordinators);
         this.retries = new RetryLoop(config, connections::pause);
+    }
+
+    /**
+     * {@return the connections of a producer, which are created at their first use} New connections keep the topic ids,
+     * so that they still detect a recreated topic.
+     *
+     * @param transactionalId the id of the producer, for messages
+     * @param producerProperties the properties of its {@code KafkaProducer}
+     */
+    public static RenewingClient<TransactionalOffsets> of(
+            String transactionalId, Map<String, Object> producerProperties) {
+        Duration maxIdle = maxIdle(producerProperties);
+        IdleCache<String, Uuid> topicIds = new IdleCache<>(maxIdle);
+        return new RenewingClient<>(
+                "the connection for the offsets of the producer " + transactionalId,
+                () -> new TransactionalOffsets(producerProperties, maxIdle, topicIds),
+                offsets -> offsets.connections.metrics(),
+                (offsets, timeout) -> offsets.connections.close(Deadline.in(timeout)));
+    }
+
+    private static Duration maxIdle(Map<String, Object> producerProperties) {
+        String name = ProducerConfig.METADATA_MAX_IDLE_CONFIG;
+        Object millis = producerProperties.getOrDefault(
+                name, ProducerConfig.configDef().defaultValues().get(name));
+        return Duration.ofMillis(Long.parseLong(String.valueOf(millis).trim()));
     }
 
     /**
@@ -81,14 +103,5 @@ public final class TransactionalOffsets {
      */
     public void checkMetadata(Map<TopicPartition, OffsetAndMetadata> offsets, String group, Deadline deadline) {
         metadata.requireAllowed(offsets, group, deadline);
-    }
-
-    /**
-     * Ends a running call, closes the connections and waits for their thread.
-     *
-     * @param deadline when to stop waiting
-     */
-    public void close(Deadline deadline) {
-        connections.close(deadline);
     }
 }

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.errors.InvalidTimestampException;
@@ -106,7 +107,7 @@ public record Advice(Operation operation, Throwable cause, Action action, boolea
 
     private String stop(Caller caller, String what) {
         return switch (caller) {
-            case PRODUCER, RECREATE -> stopProducer(what);
+            case PRODUCER, RECREATE -> stopProducer(what) + renewal();
             case POOL -> change(recordLevel && !namesTheRecord() ? "the record, or " + what : what) + ".";
             case PROCESSOR -> change(what) + (recordLevel ? DEAD_LETTER : ".");
         };
@@ -122,6 +123,13 @@ public record Advice(Operation operation, Throwable cause, Action action, boolea
         boolean nothingToEnd =
                 operation == Operation.INIT || operation == Operation.BEGIN || operation == Operation.PARTITIONS_FOR;
         return (nothingToEnd ? "" : "abort an open transaction or close the producer, and ") + change(what) + ".";
+    }
+
+    private String renewal() {
+        String client = operation == Operation.POLL ? "consumer" : "producer";
+        return cause instanceof AuthenticationException
+                ? " Only a new " + client + " reads renewed files, such as a key store."
+                : "";
     }
 
     private static String change(String what) {

@@ -14,6 +14,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.DefaultHostResolver;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.config.AbstractConfig;
@@ -99,6 +100,10 @@ final class LeaderConnections {
             awaitResponses(requests.keySet(), deadline);
             return responses;
         });
+    }
+
+    Collection<? extends Metric> metrics() {
+        return metrics.metrics().values();
     }
 
     /**

@@ -2,9 +2,9 @@ package io.github.kafkatxn.share.internal;
 
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.client.ProducerInternals.Identity;
+import io.github.kafkatxn.internal.client.RenewingClient;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.internal.wire.Deadline;
-import io.github.kafkatxn.internal.wire.LazyConnections;
 import io.github.kafkatxn.internal.wire.MissingCapabilityException;
 import io.github.kafkatxn.internal.wire.RejectedPartitionsException;
 import io.github.kafkatxn.internal.wire.RetryLoop;
@@ -12,10 +12,13 @@ import io.github.kafkatxn.internal.wire.TransactionalIdentity;
 import io.github.kafkatxn.share.ShareAcknowledgements;
 import io.github.kafkatxn.share.ShareGroupMetadata;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.slf4j.Logger;
@@ -35,7 +38,7 @@ public final class ShareAcknowledgementsSender {
     private final Optional<ProducerInternals> internals;
     private final Duration maxBlock;
     private final Consumer<RuntimeException> onRetry;
-    private final LazyConnections<Connections> connections;
+    private final RenewingClient<Connections> connections;
 
     /** The connections to all brokers of the cluster, with what is known about the partition leaders. */
     record Connections(
@@ -57,7 +60,13 @@ public final class ShareAcknowledgementsSender {
             }
         }
 
-        void close(Deadline deadline) {
+        List<Metric> metrics() {
+            return Stream.<Metric>concat(anyBroker.metrics().stream(), toLeaders.metrics().stream())
+                    .toList();
+        }
+
+        void close(Duration timeout) {
+            Deadline deadline = Deadline.in(timeout);
             toLeaders.close(deadline);
             anyBroker.close(deadline);
         }
@@ -82,7 +91,11 @@ public final class ShareAcknowledgementsSender {
         this.transactionalId = transactionalId;
         this.maxBlock = maxBlock;
         this.onRetry = onRetry;
-        this.connections = new LazyConnections<>(() -> Connections.open(producerProperties), Connections::close);
+        this.connections = new RenewingClient<>(
+                "the connection for the acknowledgements of the producer " + transactionalId,
+                () -> Connections.open(producerProperties),
+                Connections::metrics,
+                Connections::close);
     }
 
     /**
@@ -108,7 +121,7 @@ public final class ShareAcknowledgementsSender {
         try {
             Identity identity = producer.identity();
             new TxnShareAcknowledgeCall(
-                            connections.get(deadline),
+                            connections.get(),
                             new TransactionalIdentity(transactionalId, identity.producerId(), identity.epoch()),
                             member,
                             acknowledgements.batches(),
@@ -127,6 +140,6 @@ public final class ShareAcknowledgementsSender {
      * @param deadline when to stop waiting
      */
     public void close(Deadline deadline) {
-        connections.close(deadline);
+        connections.close(deadline.remaining());
     }
 }

@@ -27,6 +27,12 @@ class AdviceTest {
     }
 
     @Test
+    void theCallerOfAProducerLearnsThatANewOneReadsRenewedFiles() {
+        assertThat(nextStep(error(Operation.SEND, expired()), Caller.PRODUCER))
+                .endsWith(CREDENTIALS + " Only a new producer reads renewed files, such as a key store.");
+    }
+
+    @Test
     void theCallerOfAPoolMayChangeARejectedRecord() {
         assertThat(nextStep(error(Operation.SEND, new RecordTooLargeException("large")), Caller.POOL))
                 .startsWith("change the record, or the limits")

@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * end: it carries out the steps of the {@link CommitProtocol}, and reports the results.
  */
 public final class CommitLoop {
+    private static final Duration LOGIN_CHECK_INTERVAL = Duration.ofSeconds(1);
+
     private final LaneContext lane;
     private final SharedCore.ForProducers shared;
     private final LaneProducer producer;
@@ -63,7 +65,8 @@ public final class CommitLoop {
         try {
             if (!lane.isStopping() && producer.connect()) {
                 onConnected.run();
-                while (shared.awaitTurn(producer.number)
+                while (awaitTurn()
+                        && producer.replaceIfRefused()
                         && producer.replaceIfUnusable()
                         && producer.replaceIfOutdated()) {
                     new Run(shared.decide(this::begin)).run();
@@ -72,6 +75,19 @@ public final class CommitLoop {
         } finally {
             producer.retire();
         }
+    }
+
+    /**
+     * {@return false if the commits have ended} Also replaces a refused producer while it is idle. Transforms ask it
+     * for the partitions of their outputs, so with old credentials it might never have a turn.
+     */
+    private boolean awaitTurn() throws InterruptedException {
+        while (!shared.awaitTurn(producer.number, lane.now() + LOGIN_CHECK_INTERVAL.toNanos())) {
+            if (!shared.ask(ProducerView::commits) || !producer.replaceIfRefused()) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private CommitProtocol begin(ProducerView core) {

@@ -1,5 +1,7 @@
 package io.github.kafkatxn.processor.internal.commit;
 
+import io.github.kafkatxn.internal.client.ClientRenewal;
+import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
 import io.github.kafkatxn.processor.internal.cluster.OutputTopics;
 import io.github.kafkatxn.processor.internal.core.Packing;
@@ -11,6 +13,7 @@ import io.github.kafkatxn.processor.internal.shell.SharedCore;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnResult;
@@ -26,6 +29,7 @@ import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.PartitionInfo;
+import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.InvalidTxnTimeoutException;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -46,6 +50,8 @@ public final class LaneProducer {
     private static final String CANNOT_BEGIN =
             "The producer cannot begin another transaction. With transaction version 1, this happens after a lost connection.";
 
+    private static final String REFUSED = "A broker has refused a login of the producer.";
+
     /**
      * The values for which a producer was created. If one of them changes, the lane needs a new producer.
      *
@@ -60,6 +66,7 @@ public final class LaneProducer {
     final BacklogLinger linger;
     private final ProducerSettings configured;
     private final long bufferMemory;
+    private final ClientRenewal renewal;
     private Tuning tuning;
 
     private volatile TransactionalProducer<byte[], byte[]> producer;
@@ -99,6 +106,7 @@ public final class LaneProducer {
         this.linger = new BacklogLinger(lane.settings.producerSetup.adaptsLinger);
         this.configured = lane.settings.producer(lane.number, number);
         this.bufferMemory = lane.settings.producerSetup.bufferMemory(heapOfLane);
+        this.renewal = new ClientRenewal("the producer " + configured.transactionalId());
         this.tuning = neededTuning();
         this.producer = create();
     }
@@ -144,18 +152,33 @@ public final class LaneProducer {
      */
     boolean replaceIfUnusable() throws InterruptedException {
         TxnError refusal = producer.init().error().orElse(null);
-        if (refusal == null) {
-            return true;
-        }
+        return refusal == null
+                || replaceIdle(refusal.category(), refusal.action(), new IllegalStateException(CANNOT_BEGIN));
+    }
+
+    /**
+     * Replaces a producer whose login a broker has refused. A stopping lane keeps it, because its other connections may
+     * still work.
+     *
+     * @return false if the lane stops, and the new producer could not connect
+     */
+    boolean replaceIfRefused() throws InterruptedException {
+        return lane.isStopping()
+                || !renewal.beginIfDue()
+                || replaceIdle(
+                        ErrorCategory.APPLICATION_RECOVERABLE, Action.RECREATE, new AuthenticationException(REFUSED));
+    }
+
+    private boolean replaceIdle(ErrorCategory category, Action action, Exception cause) throws InterruptedException {
         TxnError reason = new TxnError(
                 Operation.BEGIN,
-                refusal.category(),
-                refusal.action(),
-                new IllegalStateException(CANNOT_BEGIN),
+                category,
+                action,
+                cause,
                 Map.of(),
                 false,
                 false,
-                CANNOT_BEGIN,
+                Causes.message(cause),
                 "nothing; the lane has replaced the producer.");
         if (replaceBetweenTransactions(reason)) {
             return true;
@@ -230,6 +253,7 @@ public final class LaneProducer {
             replacement.countDown();
             if (error == null) {
                 connecting = false;
+                renewal.watch(producer.metrics().values());
                 lane.clientCreated(
                         String.valueOf(configured.properties().get(ProducerConfig.CLIENT_ID_CONFIG)),
                         producer::metrics);

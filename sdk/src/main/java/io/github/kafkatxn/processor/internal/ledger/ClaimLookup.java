@@ -1,11 +1,11 @@
 package io.github.kafkatxn.processor.internal.ledger;
 
 import io.github.kafkatxn.internal.client.Polls;
+import io.github.kafkatxn.internal.client.RenewingClient;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -13,25 +13,22 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
 
 /** Finds out with {@code read_committed} how the transactions of claims have ended. Only one thread uses it. */
 final class ClaimLookup {
     static final Duration POLL = Duration.ofMillis(100);
-
-    private @Nullable Consumer<byte[], byte[]> consumer;
 
     /** The positions of the consumer, by input partition. A needless seek would discard a slow response. */
     private final Map<TopicPartition, Long> positions = new HashMap<>();
 
     private final LedgerTopics topics;
     private final LedgerReader reader;
-    private final Supplier<Consumer<byte[], byte[]>> consumers;
+    private final RenewingClient<Consumer<byte[], byte[]>> consumer;
 
-    ClaimLookup(LedgerTopics topics, LedgerReader reader, Supplier<Consumer<byte[], byte[]>> consumers) {
+    ClaimLookup(LedgerTopics topics, LedgerReader reader, RenewingClient<Consumer<byte[], byte[]>> consumer) {
         this.topics = topics;
         this.reader = reader;
-        this.consumers = consumers;
+        this.consumer = consumer;
     }
 
     /**
@@ -40,8 +37,10 @@ final class ClaimLookup {
      * @param from for each input partition, the ledger offset of the first claim in question
      */
     void lookUp(Map<TopicPartition, Long> from) {
-        Consumer<byte[], byte[]> client = consumer == null ? consumers.get() : consumer;
-        consumer = client;
+        Consumer<byte[], byte[]> client = consumer.get();
+        if (client.assignment().isEmpty()) {
+            positions.clear();
+        }
         if (!positions.keySet().equals(from.keySet())) {
             client.assign(from.keySet().stream().map(topics::ledgerOf).toList());
         }
@@ -84,10 +83,7 @@ final class ClaimLookup {
         return next.offset();
     }
 
-    /** The next lookup creates a new consumer. */
     void close() {
-        LedgerConsumers.close(consumer);
-        consumer = null;
-        positions.clear();
+        consumer.close(Duration.ZERO);
     }
 }

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.ledger;
 
+import io.github.kafkatxn.internal.client.RenewingClient;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.config.ClientCreationException;
 import io.github.kafkatxn.processor.internal.settings.Settings;
@@ -13,14 +14,25 @@ import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.utils.Utils;
-import org.jspecify.annotations.Nullable;
 
 /** Creates and closes the consumers of ledger topics. They have no group, and read only from leaders. */
 final class LedgerConsumers {
     private LedgerConsumers() {}
 
+    /** {@return a consumer that is replaced after a refused login} The new one has no assignment. */
+    static RenewingClient<Consumer<byte[], byte[]>> of(
+            Settings settings, String clientId, IsolationLevel level, Duration wait) {
+        return new RenewingClient<>(
+                "the consumer " + clientId,
+                () -> create(settings, clientId, level, wait),
+                consumer -> consumer.metrics().values(),
+                (consumer, timeout) -> Utils.closeQuietly(
+                        () -> consumer.close(CloseOptions.timeout(timeout)), "consumer of a ledger"));
+    }
+
     /** Takes only the connection settings of the application, so neither its interceptors nor {@code client.rack}. */
-    static Consumer<byte[], byte[]> create(Settings settings, String clientId, IsolationLevel level, Duration wait) {
+    private static Consumer<byte[], byte[]> create(
+            Settings settings, String clientId, IsolationLevel level, Duration wait) {
         Map<String, Object> properties = Bootstrap.connectionProperties(settings.consumerProperties);
         properties.remove(ConsumerConfig.CLIENT_RACK_CONFIG);
         properties.put(ConsumerConfig.CLIENT_ID_CONFIG, clientId);
@@ -36,12 +48,6 @@ final class LedgerConsumers {
                     () -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
         } catch (KafkaException e) {
             throw ClientCreationException.from("consumer", e) instanceof KafkaException failure ? failure : e;
-        }
-    }
-
-    static void close(@Nullable Consumer<?, ?> consumer) {
-        if (consumer != null) {
-            Utils.closeQuietly(() -> consumer.close(CloseOptions.timeout(Duration.ZERO)), "consumer of a ledger");
         }
     }
 }

@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor.internal.ledger;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.kafkatxn.internal.client.Polls;
+import io.github.kafkatxn.internal.client.RenewingClient;
 import io.github.kafkatxn.processor.internal.ledger.core.LedgerView;
 import io.github.kafkatxn.processor.internal.shell.Clock;
 import java.time.Duration;
@@ -19,7 +20,6 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -56,9 +56,6 @@ final class LedgerReader {
 
     private volatile Set<TopicPartition> ofLastPoll = Set.of();
 
-    @GuardedBy("lock")
-    private @Nullable Consumer<byte[], byte[]> consumer;
-
     /** Whether the consumer has exactly the partitions and positions of the views. */
     @GuardedBy("lock")
     private boolean positioned;
@@ -68,7 +65,7 @@ final class LedgerReader {
 
     private final LedgerTopics topics;
     private final Clock clock;
-    private final Supplier<Consumer<byte[], byte[]>> consumers;
+    private final RenewingClient<Consumer<byte[], byte[]>> consumer;
     private final BiConsumer<TopicPartition, Long> onCut;
     private final BooleanSupplier isCancelled;
 
@@ -76,12 +73,12 @@ final class LedgerReader {
     LedgerReader(
             LedgerTopics topics,
             Clock clock,
-            Supplier<Consumer<byte[], byte[]>> consumers,
+            RenewingClient<Consumer<byte[], byte[]>> consumer,
             BiConsumer<TopicPartition, Long> onCut,
             BooleanSupplier isCancelled) {
         this.topics = topics;
         this.clock = clock;
-        this.consumers = consumers;
+        this.consumer = consumer;
         this.onCut = onCut;
         this.isCancelled = isCancelled;
     }
@@ -205,9 +202,8 @@ final class LedgerReader {
         if (closed) {
             throw new TimeoutException("the reader of the ledger is closed");
         }
-        Consumer<byte[], byte[]> client = consumer == null ? consumers.get() : consumer;
-        consumer = client;
-        if (!positioned) {
+        Consumer<byte[], byte[]> client = consumer.get();
+        if (!positioned || client.assignment().isEmpty()) {
             client.assign(entries.keySet().stream().map(topics::ledgerOf).toList());
             entries.forEach((input, entry) -> client.seek(topics.ledgerOf(input), entry.view.position()));
         }
@@ -265,8 +261,7 @@ final class LedgerReader {
         lock.lock();
         try {
             closed = true;
-            LedgerConsumers.close(consumer);
-            consumer = null;
+            consumer.close(Duration.ZERO);
         } finally {
             lock.unlock();
         }

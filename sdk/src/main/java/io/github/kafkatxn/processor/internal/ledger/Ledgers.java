@@ -65,7 +65,7 @@ public final class Ledgers {
         return new LedgerReader(
                 topics,
                 clock,
-                () -> LedgerConsumers.create(settings, clientId, IsolationLevel.READ_UNCOMMITTED, Duration.ZERO),
+                LedgerConsumers.of(settings, clientId, IsolationLevel.READ_UNCOMMITTED, Duration.ZERO),
                 (input, cut) -> cuts.merge(input, cut, Math::max),
                 isCancelled);
     }

@@ -73,7 +73,7 @@ final class Settler {
         this.lookup = new ClaimLookup(
                 topics,
                 reader,
-                () -> LedgerConsumers.create(
+                LedgerConsumers.of(
                         lane.settings, lane + "/ledger-committed", IsolationLevel.READ_COMMITTED, ClaimLookup.POLL));
     }
 

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.settings;
 
 import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.config.ConfigVariables;
 import io.github.kafkatxn.internal.config.PropertyChecks;
 import io.github.kafkatxn.internal.record.RecordSizeLimit;
 import io.github.kafkatxn.processor.ProcessorListener;
@@ -65,8 +66,13 @@ public final class Settings {
     public final Hooks hooks;
     public final List<String> copiedHeaders;
 
-    /** Without deserializers and {@code auto.offset.reset}. */
+    /**
+     * Without deserializers and {@code auto.offset.reset}. Each client resolves the variables of credentials itself.
+     */
     public final Map<String, Object> consumerProperties;
+
+    /** The {@link #consumerProperties} without any variable. */
+    public final Map<String, Object> deserializerProperties;
 
     /** {@code auto.offset.reset}: the lane resets positions itself, so that it can report each reset. */
     public final OffsetReset offsetReset;
@@ -129,7 +135,8 @@ public final class Settings {
         this.listeners = List.copyOf(options.listeners);
         this.hooks = new Hooks(name, options.hooks);
         this.copiedHeaders = List.copyOf(options.copiedHeaders);
-        this.consumerProperties = consumer.properties;
+        this.consumerProperties = ConfigVariables.keepInCredentials(consumer.properties, options.consumerProperties);
+        this.deserializerProperties = consumer.properties;
         this.offsetReset = consumer.offsetReset;
         this.quickRebalances = consumer.quickRebalances;
         this.maxPollInterval = consumer.maxPollInterval;

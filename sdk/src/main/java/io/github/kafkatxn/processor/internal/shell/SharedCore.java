@@ -247,12 +247,18 @@ public final class SharedCore {
             super(view);
         }
 
-        /** Waits until this producer has the turn and something to commit. Returns false if the commits have ended. */
-        public boolean awaitTurn(int producer) throws InterruptedException {
+        /**
+         * Waits until this producer has the turn and something to commit. Returns false at the deadline, or if the
+         * commits have ended.
+         */
+        public boolean awaitTurn(int producer, long deadline) throws InterruptedException {
             lock.lock();
             try {
                 while (view.commits() && !decide(core -> core.takeTurn(producer, clock.nanos()))) {
-                    awaitChangeUntil(view.turnAt(producer));
+                    if (clock.nanos() >= deadline) {
+                        return false;
+                    }
+                    awaitChangeUntil(Math.min(deadline, view.turnAt(producer)));
                 }
                 return view.commits();
             } finally {

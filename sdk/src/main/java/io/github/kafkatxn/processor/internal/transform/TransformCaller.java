@@ -55,7 +55,7 @@ final class TransformCaller implements AutoCloseable {
         this.status = status;
         this.rules = rules;
         this.checks = checks;
-        Map<String, Object> consumer = lane.settings.consumerProperties;
+        Map<String, Object> consumer = lane.settings.deserializerProperties;
         Map<String, Object> producer = lane.settings.producer.properties();
         this.inputSerdes = new TopicSerdes("the processor", consumer, producer);
         this.outputSerdes = new TopicSerdes("the processor", producer, consumer);

@@ -31,7 +31,7 @@ class SharedCoreTest extends CoreFixture {
                 .isSameAs(fullHeap);
 
         assertThat(shared.damage()).isSameAs(fullHeap);
-        assertThat(shared.producers.awaitTurn(1)).isFalse();
+        assertThat(shared.producers.awaitTurn(1, Times.NEVER)).isFalse();
         core.advanceTo(Phase.STOPPING);
         assertThat(core.producers().handOver(open, now, now)).isFalse();
         assertThat(core.workers().nextTask(now)).isNull();

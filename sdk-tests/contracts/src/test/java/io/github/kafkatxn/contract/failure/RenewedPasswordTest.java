@@ -1,0 +1,235 @@
+package io.github.kafkatxn.contract.failure;
+
+import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.OnCluster.Kind.OWN;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.ClusterSettings;
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.TopicRecord;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.contract.support.KafkaTarget;
+import io.github.kafkatxn.contract.support.OnCluster;
+import io.github.kafkatxn.contract.support.ProcessorEvents;
+import io.github.kafkatxn.contract.support.ReferenceClusterTarget;
+import io.github.kafkatxn.contract.support.ShareFixture;
+import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.ProcessorBuilder;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionPool;
+import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.BatchResult;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.provider.FileConfigProvider;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A config provider reads the login from a file. The file is renewed, and the brokers refuse the old login. */
+@OnCluster(OWN)
+class RenewedPasswordTest extends ShareFixture {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    enum Member {
+        CLASSIC,
+        CONSUMER,
+        SHARE,
+        LEDGER
+    }
+
+    @AutoClose
+    private final ReferenceCluster cluster = ReferenceCluster.start(ClusterSettings.builder()
+            .nodes(1)
+            .shareVersion(3)
+            .superUser("admin", "admin-secret")
+            .superUser("old", "old-secret")
+            .superUser("new", "new-secret")
+            .build());
+
+    final KafkaTarget target = new ReferenceClusterTarget(cluster, 2, true);
+
+    private Path file;
+    private Map<String, Object> client;
+
+    @BeforeEach
+    void writeOldLogin(@TempDir Path folder) throws IOException {
+        file = folder.resolve("login.properties");
+        write("old");
+        client = new HashMap<>(target.clientConfig());
+        client.put("config.providers", "file");
+        client.put("config.providers.file.class", FileConfigProvider.class.getName());
+        client.put("sasl.jaas.config", "${file:" + file + ":login}");
+    }
+
+    @AfterEach
+    void removeFaults() {
+        cluster.faults().clear();
+    }
+
+    /** Only the client that sends this request loses its connection, so no other client notices the refusal. */
+    @ParameterizedTest
+    @CsvSource({
+        "CLASSIC, FETCH",
+        "CONSUMER, FETCH",
+        "CLASSIC, PRODUCE",
+        "CLASSIC, TXN_OFFSET_COMMIT",
+        "SHARE, SHARE_FETCH",
+        "SHARE, TXN_SHARE_ACKNOWLEDGE",
+        "LEDGER, FETCH"
+    })
+    @Tag("exhaustive")
+    void aProcessorReplacesTheRefusedClient(Member member, ApiKey request) throws IOException {
+        Topics topics = member == Member.SHARE || member == Member.LEDGER ? shareTopics(1) : topics(1);
+        ProcessorEvents events = new ProcessorEvents();
+        Processor processor = start(builder(member, topics).listener(events).on(topics.input(), topics.copy()));
+        // The two producers of the lane take turns, and each opens its connections in its first transaction.
+        cluster.produce(topics.in(), "key", "first");
+        whileRunning(processor, () -> events.processed() == 1);
+        cluster.produce(topics.in(), "key", "second");
+        whileRunning(processor, () -> events.processed() == 2);
+
+        write("new");
+        FaultRule refusal = refuseOldLogin();
+        cluster.faults().on(request).fromClients().once().closeBeforeHandling();
+        cluster.produce(topics.in(), "key", "during");
+        whileRunning(processor, () -> refusal.hits() > 0);
+        cluster.produce(topics.in(), "key", "after");
+
+        whileRunning(processor, () -> values(topics.out()).size() >= 4);
+        assertThat(values(topics.out())).containsExactlyInAnyOrder("first", "second", "during", "after");
+    }
+
+    @Test
+    void anAdminClientAnswersAgain() throws IOException {
+        try (ClusterAdmin admin = ClusterAdmin.lasting(client, waited -> false)) {
+            String id = admin.clusterId(Deadline.in(TIMEOUT)).get();
+            FaultRule refusal = refuseOldLogin();
+            closeAllConnections();
+            eventually("several refused clients")
+                    .until(() ->
+                            admin.clusterId(Deadline.in(TIMEOUT)).kind() == Answer.Kind.REFUSED && refusal.hits() > 3);
+
+            write("new");
+
+            eventually("an answer")
+                    .untilAsserted(() -> assertThat(
+                                    admin.clusterId(Deadline.in(TIMEOUT)).value())
+                            .contains(id));
+        }
+    }
+
+    @Test
+    void aPoolCommitsEachCallWithTheRenewedFile() throws IOException {
+        String topic = topic("out", 1);
+        try (TransactionPool<String, String> pool = pool()) {
+            assertThat(send(pool, topic, "before")).isInstanceOf(BatchResult.Committed.class);
+
+            write("new");
+            refuseOldLogin();
+            closeAllConnections();
+
+            for (String value : List.of("a", "b", "c")) {
+                assertThat(send(pool, topic, value)).isInstanceOf(BatchResult.Committed.class);
+            }
+        }
+        eventually("the records")
+                .untilAsserted(() -> assertThat(values(topic)).containsExactly("before", "a", "b", "c"));
+    }
+
+    @Test
+    void aPoolAnswersStopUntilTheFileIsRenewed() throws IOException {
+        String topic = topic("out", 1);
+        try (TransactionPool<String, String> pool = pool()) {
+            assertThat(send(pool, topic, "before")).isInstanceOf(BatchResult.Committed.class);
+            refuseOldLogin();
+            closeAllConnections();
+
+            assertThat(send(pool, topic, "refused")).isInstanceOfSatisfying(BatchResult.NotCommitted.class, result -> {
+                assertThat(result.error().action()).isEqualTo(Action.STOP);
+                assertThat(result.error().cause()).isInstanceOf(AuthenticationException.class);
+            });
+            write("new");
+
+            eventually("a commit").until(() -> send(pool, topic, "after") instanceof BatchResult.Committed);
+        }
+        eventually("the records").untilAsserted(() -> assertThat(values(topic)).containsExactly("before", "after"));
+    }
+
+    private ProcessorBuilder<?> builder(Member member, Topics topics) {
+        if (member == Member.LEDGER) {
+            ledger(topics).create();
+        }
+        ProcessorBuilder<?> builder = switch (member) {
+            case CLASSIC -> withDefaults(topics);
+            case CONSUMER -> withDefaults(topics).consumerProperty("group.protocol", "consumer");
+            case SHARE -> exactlyOnceOnly(topics);
+            case LEDGER ->
+                exactlyOnceOnly(topics).ledgerTopicPrefix(ledger(topics).prefix());
+        };
+        client.forEach(builder::clientProperty);
+        return builder;
+    }
+
+    private TransactionPool<String, String> pool() {
+        ProducerSettings settings = ProducerSettings.builder()
+                .properties(client)
+                .transactionalId(unique("pool"))
+                .build();
+        return TransactionPool.start(settings, 2, StringSerializer::new, StringSerializer::new);
+    }
+
+    private static BatchResult send(TransactionPool<String, String> pool, String topic, String value) {
+        return pool.run(TIMEOUT, batch -> batch.send(new ProducerRecord<>(topic, value)));
+    }
+
+    private void write(String user) throws IOException {
+        Path next = file.resolveSibling("next");
+        Files.writeString(
+                next,
+                "login=" + PlainLoginModule.class.getName() + " required username=\"" + user + "\" password=\"" + user
+                        + "-secret\";");
+        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    private FaultRule refuseOldLogin() {
+        return cluster.faults()
+                .on(ApiKey.SASL_AUTHENTICATE)
+                .where(
+                        SaslAuthenticateRequestData.class,
+                        login -> new String(login.authBytes(), UTF_8).endsWith("old-secret"))
+                .everyTime()
+                .answerWith(Errors.SASL_AUTHENTICATION_FAILED);
+    }
+
+    private void closeAllConnections() {
+        cluster.stopNode(0);
+        cluster.startNode(0);
+    }
+
+    private List<String> values(String topic) {
+        return cluster.records(topic).stream().map(TopicRecord::value).toList();
+    }
+}
