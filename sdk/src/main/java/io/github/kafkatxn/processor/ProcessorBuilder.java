@@ -280,19 +280,21 @@ public final class ProcessorBuilder<P extends Processor> {
      *
      * <p>After this many dead letters of a topic without a success between them, further failing records wait, as in an
      * outage. The lane tries them in turn, and also tries later records where their order allows it. After a success,
-     * the waiting records get their attempts again. If no new record has failed for a minute, one waiting record
-     * becomes a dead letter; this interval doubles, up to an hour.
+     * the waiting records get their attempts again. If no new record has failed for a minute, as many further failing
+     * records as the limit may leave; this interval doubles, up to an hour. While records of several topics wait in the
+     * lane, only one of each topic may.
      *
      * <p>Bad records among good ones neither count nor wait. A record is bad if it fails, another record of its topic
      * then begins and succeeds, and the record fails again. One success shows that for as many records as the limit.
      * Between two successes, up to three times the limit are also taken as bad without this proof: records that have
      * waited behind a bad one and fail with the same class of exception, and records that a later one has overtaken
-     * during their first attempt. So an outage costs at most four times the limit in good records. It costs only the
-     * limit if nothing has succeeded since the start.
+     * during their first attempt. So until the first timed release, an outage costs at most four times the limit in
+     * good records of the input. It costs only the limit if nothing has succeeded since the start. A lane that reads
+     * only retries cannot see the outage.
      *
      * <p>In a share group, the lane acquires no records while one waits. Each lane counts for itself, from its start. A
-     * {@link RejectedRecordException} does not count. A move to a retry topic counts only with
-     * {@link #countRetryMoves}.
+     * {@link RejectedRecordException} and a record from the {@link #replayTopic replay topic} neither count nor wait. A
+     * move to a retry topic counts only with {@link #countRetryMoves}.
      *
      * @param letters at least 1
      * @return this

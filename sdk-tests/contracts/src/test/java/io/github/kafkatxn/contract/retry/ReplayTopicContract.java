@@ -3,6 +3,7 @@ package io.github.kafkatxn.contract.retry;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
 import io.github.kafkatxn.contract.support.ShareFixture;
 import io.github.kafkatxn.deadletter.LetterFilter;
@@ -12,6 +13,7 @@ import io.github.kafkatxn.processor.RecordTransform;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.StopReason;
+import io.github.kafkatxn.processor.TransformOrder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +68,35 @@ abstract class ReplayTopicContract extends ShareFixture {
         whileRunning(processor, () -> probe().committedValues(retry).size() == 2);
         assertThat(probe().committedValues(retry)).containsExactly("0:waits", "0:fails again");
         assertThat(probe().committedValues(topics.out())).containsExactly("0:letter");
+    }
+
+    @Test
+    void replaysThatStillFailDoNotHoldTheRepairedOneBehindThem() {
+        Topics topics = topics(1);
+        append(topics, 0, List.of("0:bad", "0:bad", "0:bad", "0:bad", "0:bad", "0:bad", "0:bad", "0:repaired"));
+        Processor processor = start(withDefaults(topics)
+                .maxAttempts(1)
+                .maxDeadLettersInARow(1)
+                .parallelism(1, TransformOrder.PARTITION)
+                .replayTopic(topic("replays", 1))
+                .listener(events)
+                .on(topics.input(), (record, outputs) -> {
+                    if (repaired.get() && record.value().equals("0:bad")) {
+                        throw new IllegalStateException("no such article");
+                    }
+                    untilRepaired(topics).transform(record, outputs);
+                }));
+        whileRunning(processor, () -> events.deadLetters().size() == 8);
+        repaired.set(true);
+
+        try (CapturedLog log = new CapturedLog()) {
+            processor.deadLetters().build().replay(LetterFilter.all());
+
+            whileRunning(processor, () -> !probe().committedValues(topics.out()).isEmpty());
+            assertThat(log.lines("replays of the topic " + topics.in() + " in a row have failed again"))
+                    .hasSize(1);
+        }
+        assertThat(probe().committedValues(topics.out())).containsExactly("0:repaired");
     }
 
     /** The replay is older than the first start with the replay topic, so {@code latest} must not apply. */

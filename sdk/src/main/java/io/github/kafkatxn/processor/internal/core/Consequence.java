@@ -13,7 +13,8 @@ public sealed interface Consequence {
     /**
      * The worker must create the record for the next place, and report that it has given up.
      *
-     * @param inARow its number among the dead letters since the last success in its topic; 0 if it does not count
+     * @param inARow its number among the dead letters since the last success in its topic; 0 if it does not count. For
+     *     a record from the replay topic, its number among the failed replays since the last successful one
      */
     record Leaves(Fate.Failed fate, long inARow) implements Consequence {}
 

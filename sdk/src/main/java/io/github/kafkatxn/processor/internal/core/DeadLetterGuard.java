@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Decides whether a record that has used its attempts is to blame, or the system. With the limit n, a record leaves:
  *
  * <ol>
+ *   <li>if it comes from the replay topic, because it was a dead letter already;
  *   <li>if its failure was its own when it moved to its retry topic, unless other records are suspended;
  *   <li>if its failure has outlasted a success;
  *   <li>up to 3n times between two successes, if it has probably failed by its own fault. It has waited behind such a
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>Any other record is suspended. So a total outage costs at most 4n good records of a topic, and n if nothing has
- * succeeded before it.
+ * succeeded before it. Each timed release adds n, or one for each topic while records of several topics are suspended.
  */
 public final class DeadLetterGuard {
     /** Without a limit, more than this many dead letters in a row are a flood. */
@@ -79,6 +80,9 @@ public final class DeadLetterGuard {
     /** Whether any topic has records with rejected outputs, or their run. Otherwise a commit shows nothing. */
     private boolean awaitsCommit;
 
+    /** For each topic, how many replays have used their attempts since the last success of a replay. */
+    private final Map<String, Long> failedReplays = new HashMap<>();
+
     DeadLetterGuard(int limit, boolean countsMoves) {
         this.limit = limit;
         this.few = limit == Integer.MAX_VALUE ? FLOOD : limit;
@@ -94,18 +98,31 @@ public final class DeadLetterGuard {
 
     /** An attempt has failed, and counts. */
     void failed(Task task, long now) {
-        stagesOf(task.first).of(task.first).suspects.failed(task.first, task.startedAt, now);
+        if (!isReplay(task.first)) {
+            stagesOf(task.first).of(task.first).suspects.failed(task.first, task.startedAt, now);
+        }
     }
 
     /** A broker has rejected an output of this transaction. */
     void rejected(BufferedRecord record, TransactionContents transaction) {
-        stagesOf(record).outputs.suspects.failed(record, Times.NEVER, transaction.begunAt + 1);
-        awaitsCommit = true;
+        if (!isReplay(record)) {
+            stagesOf(record).outputs.suspects.failed(record, Times.NEVER, transaction.begunAt + 1);
+            awaitsCommit = true;
+        }
+    }
+
+    private static boolean isReplay(BufferedRecord record) {
+        return record.origin != null && record.origin.isReplay();
     }
 
     /** Judges a record that has used its attempts. Returns null if it may not leave. */
     Consequence.@Nullable Leaves admit(Task task, Fate.Failed fate, long now) {
         BufferedRecord record = task.first;
+        if (isReplay(record)) {
+            long step = task.history.tooLarge() == null ? 1 : 0;
+            return new Consequence.Leaves(
+                    blamed(fate), failedReplays.merge(record.original().topic(), step, Long::sum));
+        }
         String exception = fate.cause().getClass().getName();
         Stages stages = stagesOf(record);
         Stage stage = stages.of(record);
@@ -159,7 +176,13 @@ public final class DeadLetterGuard {
         }
         boolean hasMoved = task.first.origin != null || task.history.tooLarge() != null;
         boolean allowed = hasRoom && counted + (hasMoved ? run.blamedMoves : 0) < limit;
-        return allowed || run.hasReleased(task.first) ? new Consequence.Leaves(blamed(fate), ++run.counted) : null;
+        boolean leaves = allowed || run.hasReleased(task.first) || (holdsNoOtherTopic(run) && run.usesCredit());
+        return leaves ? new Consequence.Leaves(blamed(fate), ++run.counted) : null;
+    }
+
+    /** Bad records of several topics at once are unlikely, so these topics probably share an outage. */
+    private boolean holdsNoOtherTopic(FailureRun run) {
+        return runs.stream().allMatch(other -> other.suspendedRecords() == 0 || other.topic.equals(run.topic));
     }
 
     private static Fate.Failed blamed(Fate.Failed fate) {
@@ -169,12 +192,12 @@ public final class DeadLetterGuard {
     }
 
     private FailureRun runFor(Stage stage, Task task, long now) {
-        return stage.ended != null && task.startedAt < stage.ended.endedAt ? stage.ended : currentRun(stage, now);
+        return stage.ended != null && task.startedAt < stage.ended.endedAt ? stage.ended : currentRun(stage, task, now);
     }
 
-    private FailureRun currentRun(Stage stage, long now) {
+    private FailureRun currentRun(Stage stage, Task task, long now) {
         if (stage.run == null) {
-            stage.run = new FailureRun(now);
+            stage.run = new FailureRun(task.first.original().topic(), now);
             runs.add(stage.run);
         }
         return stage.run;
@@ -187,7 +210,7 @@ public final class DeadLetterGuard {
 
     /** Lets a record wait that may not leave. Returns why it waits. */
     OutageException suspend(Task task, Throwable failure, long now) {
-        currentRun(stagesOf(task.first).of(task.first), now).suspend(task, carriesBlame(task, failure), now);
+        currentRun(stagesOf(task.first).of(task.first), task, now).suspend(task, carriesBlame(task, failure), now);
         return new OutageException(
                 "The topic " + task.first.original().topic() + " has reached maxDeadLettersInARow=" + limit
                         + ", so its failing records wait until one record succeeds. Correct the cause",
@@ -198,7 +221,8 @@ public final class DeadLetterGuard {
     @Nullable
     BufferedRecord probe(long now) {
         for (int i = 0; i < runs.size(); i++) {
-            BufferedRecord due = runs.get(i).probe(now);
+            FailureRun run = runs.get(i);
+            BufferedRecord due = run.probeAt() > now ? null : run.probe(now, holdsNoOtherTopic(run) ? limit : 1);
             if (due != null) {
                 return due;
             }
@@ -229,6 +253,9 @@ public final class DeadLetterGuard {
         if (record.result.hasFailed()) {
             forget(stages.outputs, record);
             return List.of();
+        }
+        if (isReplay(record)) {
+            failedReplays.remove(record.original().topic());
         }
         return startedAt == Times.AT_ONCE ? List.of() : succeeded(stages.transforms, startedAt, few, now);
     }
@@ -308,6 +335,7 @@ public final class DeadLetterGuard {
 
     /** Drops the counts of a deleted topic, unless its records from a retry topic are failing. */
     void forgetTopic(String topic) {
+        failedReplays.remove(topic);
         Stages stages = topics.get(topic);
         if (stages != null && stages.transforms.isIdle() && stages.outputs.isIdle()) {
             topics.remove(topic);

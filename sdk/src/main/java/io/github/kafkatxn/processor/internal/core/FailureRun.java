@@ -20,6 +20,7 @@ final class FailureRun {
     private static final long FIRST_RELEASE = Duration.ofMinutes(1).toNanos();
     private static final long LONGEST_RELEASE = Duration.ofHours(1).toNanos();
 
+    final String topic;
     final long since;
     long endedAt = Times.NEVER;
 
@@ -48,10 +49,14 @@ final class FailureRun {
     /** The record that leaves after its next failure, so that bad records cannot block forever. */
     private @Nullable BufferedRecord released;
 
+    /** How many further records may leave because of the last release. */
+    private long credit;
+
     private long releaseAt;
     private long releaseDelay = FIRST_RELEASE;
 
-    FailureRun(long since) {
+    FailureRun(String topic, long since) {
+        this.topic = topic;
         this.since = since;
     }
 
@@ -68,30 +73,42 @@ final class FailureRun {
         line.add(task.first);
     }
 
-    /** {@return a suspended record whose next attempt is due, or null} */
+    /**
+     * {@return the suspended record that has the next attempt, or null if the last one is still running} The time
+     * {@link #probeAt()} must have come.
+     *
+     * @param perRelease how many records may leave if a release is due now
+     */
     @Nullable
-    BufferedRecord probe(long now) {
-        if (probeAt() > now) {
-            return null;
-        }
+    BufferedRecord probe(long now, long perRelease) {
         probeDelay = Math.min(LONGEST_PROBE, 2 * probeDelay);
         probeAt = now + probeDelay;
         if (probe != null && probe.is(RecordState.RUNNING)) {
             return null;
         }
-        probe = releaseAt <= now ? release(now) : line.remove();
+        if (releaseAt <= now) {
+            probe = release(now, perRelease);
+        } else {
+            probe = credit > 0 ? removeOldest() : line.remove();
+        }
         return probe;
     }
 
-    private BufferedRecord release(long now) {
+    private BufferedRecord release(long now, long records) {
+        released = removeOldest();
+        credit = records - 1;
+        releaseDelay = Math.min(LONGEST_RELEASE, 2 * releaseDelay);
+        releaseAt = now + releaseDelay;
+        return released;
+    }
+
+    /** The commit of a partition advances only if its oldest records leave. */
+    private BufferedRecord removeOldest() {
         BufferedRecord oldest = Collections.min(
                 line,
                 Comparator.comparing((BufferedRecord record) -> !unblamed.contains(record))
                         .thenComparing(BufferedRecord.IN_ORDER));
         line.remove(oldest);
-        released = oldest;
-        releaseDelay = Math.min(LONGEST_RELEASE, 2 * releaseDelay);
-        releaseAt = now + releaseDelay;
         return oldest;
     }
 
@@ -101,6 +118,13 @@ final class FailureRun {
 
     boolean hasReleased(BufferedRecord record) {
         return released == record;
+    }
+
+    /** {@return whether one more record may leave because of the last release} It then counts as that record. */
+    boolean usesCredit() {
+        boolean available = credit > 0;
+        credit -= available ? 1 : 0;
+        return available;
     }
 
     /** Gives all suspended records their attempts again. Returns those that must wait for a worker again. */
@@ -113,12 +137,13 @@ final class FailureRun {
         line.clear();
         probe = null;
         released = null;
+        credit = 0;
         return resumed;
     }
 
     /** Ends the suspension of a record. Returns whether it has waited for its turn. */
     boolean remove(BufferedRecord record) {
-        if (record == probe && record != released && suspended.contains(record)) {
+        if (record == probe && (record != released || credit > 0) && suspended.contains(record)) {
             // The attempt was not in vain, so the next record does not wait for the interval.
             probeAt = Times.AT_ONCE;
         }

@@ -10,9 +10,11 @@ import org.jspecify.annotations.Nullable;
  * @param dueAt no transform starts before this time
  * @param problem why the record is no retry of this processor, or null. It then becomes a dead letter at {@code dueAt}
  * @param ownFailure the class of the exception for which its move has blamed the record, or null
+ * @param isReplay whether the record is in the replay topic
  */
 public record RetryOrigin(
         ConsumerRecord<byte[], byte[]> record,
         long dueAt,
         @Nullable String problem,
-        @Nullable String ownFailure) {}
+        @Nullable String ownFailure,
+        boolean isReplay) {}

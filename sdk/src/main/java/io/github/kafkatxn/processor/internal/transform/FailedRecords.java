@@ -45,6 +45,10 @@ final class FailedRecords {
                     tooLarge.topic(),
                     lane.settings.topicOf(fate));
         }
+        boolean isReplay = record.origin != null && record.origin.isReplay();
+        if (isReplay) {
+            warnOfFailedReplays(record, leaves);
+        }
         if (fate instanceof Fate.Retry move) {
             ProcessorLog.warnOrDebug(
                     warnings.allows(List.of(move.topic(), move.cause().getClass()), lane.now()),
@@ -58,7 +62,7 @@ final class FailedRecords {
             return DeadLetter.result(lane, record, RetryRecords.write(lane, record, move), move, context);
         }
         boolean unguarded = lane.settings.maxDeadLettersInARow == Integer.MAX_VALUE;
-        if (unguarded && leaves.inARow() == FLOOD + 1) {
+        if (unguarded && !isReplay && leaves.inARow() == FLOOD + 1) {
             LOG.error(
                     "{}: more than {} records of the topic {} in a row have become dead letters, so the cause is probably not the"
                             + " records. Until a record succeeds, the lane logs further dead letters only at the level DEBUG. To make such records wait,"
@@ -68,8 +72,20 @@ final class FailedRecords {
                     record.original().topic(),
                     fate.cause());
         }
-        return DeadLetter.create(
-                lane, record, fate.attempts(), fate.cause(), context, !unguarded || leaves.inARow() <= FLOOD);
+        boolean inFlood = (unguarded || isReplay) && leaves.inARow() > FLOOD;
+        return DeadLetter.create(lane, record, fate.attempts(), fate.cause(), context, !inFlood);
+    }
+
+    private void warnOfFailedReplays(BufferedRecord record, Consequence.Leaves leaves) {
+        String message = "{}: {} replays of the topic {} in a row have failed again, so their cause is probably not"
+                + " corrected. The last one is {}, which goes to {}. maxDeadLettersInARow does not hold replays. After {}"
+                + " of them, the lane logs their dead letters only at the level DEBUG, until a replay succeeds";
+        String topic = record.original().topic();
+        if (leaves.inARow() > Math.min(FLOOD, lane.settings.maxDeadLettersInARow)
+                && warnings.allows(List.of(message, topic), lane.now())) {
+            Fate.Failed fate = leaves.fate();
+            LOG.warn(message, lane, leaves.inARow(), topic, record, lane.settings.topicOf(fate), FLOOD, fate.cause());
+        }
     }
 
     /** {@return the dead letter for which an operator has asked} */

@@ -11,6 +11,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class DeadLetterGuardTest extends CoreFixture {
     private static final byte[] KEY = {1};
@@ -138,13 +140,7 @@ class DeadLetterGuardTest extends CoreFixture {
         giveUpNext();
         core.workers().transformed(early, outputs(1));
         giveUpNext();
-        PartitionQueue other = assign("other", PartitionRules.ofRecords(TransformOrder.KEY));
-        core.input()
-                .polled(
-                        other,
-                        List.of(new BufferedRecord(other, new ConsumerRecord<>("other", 0, 0, null, null))),
-                        null,
-                        now);
+        pollOtherTopic(1);
         transformNext();
 
         assertThat(core.workers().suspendedRecords()).isOne();
@@ -242,22 +238,90 @@ class DeadLetterGuardTest extends CoreFixture {
         assertThat(now - start).isEqualTo(millis(50 + 100 + 200 + 400 + 800 + 1_600 + 4 * 2_000));
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"KEY", "PARTITION"})
+    void withoutNewRecordsTheOldestOnesAreReleasedAfterEachGrowingInterval(TransformOrder order) {
+        core = newCore(2, 3);
+        List<BufferedRecord> records = poll(assign("in", PartitionRules.ofRecords(order)), 20);
+
+        assertThat(minutesOfLetters(12)).containsExactly(0L, 0L, 0L, 1L, 1L, 1L, 3L, 3L, 3L, 7L, 7L, 7L);
+        assertThat(letters).isEqualTo(records.subList(0, 12));
+    }
+
     @Test
-    void withoutNewRecordsTheOldestOneIsReleasedAfterEachGrowingInterval() {
-        List<BufferedRecord> records = poll(assign(), 6);
-        long start = now;
-        List<Long> minutes = new ArrayList<>();
+    void whileSeveralTopicsWaitEachReleaseIsForOneRecord() {
+        poll(assign(), 10);
+        pollOtherTopic(10);
 
-        while (letters.size() < 5) {
-            int before = letters.size();
-            giveUpNext();
-            if (letters.size() > before) {
-                minutes.add(Duration.ofNanos(now - start).toMinutes());
-            }
-        }
+        assertThat(minutesOfLetters(10)).containsExactly(0L, 0L, 0L, 0L, 1L, 1L, 3L, 3L, 7L, 7L);
+    }
 
-        assertThat(minutes).containsExactly(0L, 0L, 1L, 3L, 7L);
-        assertThat(letters).isEqualTo(records.subList(0, 5));
+    @Test
+    void theRestOfAReleaseIsNotUsedWhileAnotherTopicWaits() {
+        PartitionQueue queue = assign();
+        poll(queue, 3);
+        minutesOfLetters(3);
+        pollOtherTopic(3);
+        giveUpAll(3);
+
+        poll(queue, 1);
+        giveUpAll(1);
+
+        assertThat(core.workers().suspendedRecords()).isEqualTo(2);
+    }
+
+    @Test
+    void aSuccessEndsTheRestOfARelease() {
+        PartitionQueue queue = assign();
+        poll(queue, 3);
+        minutesOfLetters(3);
+        poll(queue, 2);
+        Task slow = core.workers().nextTask(now++);
+        transformNext();
+
+        giveUp(slow, FAILURE);
+
+        assertThat(letters).hasSize(3);
+    }
+
+    @Test
+    void replaysNeitherWaitNorCount() {
+        pollRetries("replays", 30, null);
+        giveUpAll(30);
+        assertThat(letters).hasSize(30);
+
+        poll(assign(), 3);
+        giveUpAll(3);
+
+        assertThat(letters).hasSize(32);
+    }
+
+    @Test
+    void aReplayPassesWaitingRecordsAndTakesTheBlameToItsRetryTopic() {
+        core = newCore(1, 2, true, "retry");
+        poll(assign(), 3);
+        giveUpAll(3);
+
+        pollRetries("replays", 5, null);
+        giveUpAll(5);
+
+        assertThat(blames()).hasSize(7).containsOnly(true);
+        assertThat(core.workers().suspendedRecords()).isOne();
+    }
+
+    @Test
+    void aFailedReplayLeavesTheEvidenceOfASuccessToOtherRecords() {
+        pollRetries("replays", 2, null);
+        PartitionQueue queue = assign();
+        failNext(new Verdict.TryAgain(Duration.ofHours(1), true), 1);
+        failNext(new Verdict.TryAgain(Duration.ofHours(1), true), 1);
+        failOnce(poll(queue, 4));
+        poll(queue, 1);
+        transformNext();
+
+        giveUpAll(4);
+
+        assertThat(letters).as("two have outlasted the success, and two count").hasSize(4);
     }
 
     @Test
@@ -276,12 +340,38 @@ class DeadLetterGuardTest extends CoreFixture {
         assertThat(core.workers().nextTaskAt()).isEqualTo(Times.NEVER);
     }
 
+    /** {@return for each of the next letters, how many whole minutes have passed} Every attempt fails. */
+    private List<Long> minutesOfLetters(int count) {
+        long start = now;
+        List<Long> minutes = new ArrayList<>();
+        while (minutes.size() < count) {
+            int before = letters.size();
+            giveUpNext();
+            if (letters.size() > before) {
+                minutes.add(Duration.ofNanos(now - start).toMinutes());
+            }
+        }
+        return minutes;
+    }
+
+    private void pollOtherTopic(int count) {
+        PartitionQueue queue = assign("other", PartitionRules.ofRecords(TransformOrder.KEY));
+        for (int offset = 0; offset < count; offset++) {
+            var input = new ConsumerRecord<byte[], byte[]>("other", 0, offset, null, null);
+            core.input().polled(queue, List.of(new BufferedRecord(queue, input)), null, now);
+        }
+    }
+
     private void pollBlamedRetries(int count) {
-        PartitionQueue queue = assign("retry", PartitionRules.ofRecords(TransformOrder.KEY));
+        pollRetries("retry", count, FAILURE.getClass().getName());
+    }
+
+    private void pollRetries(String topic, int count, String ownFailure) {
+        PartitionQueue queue = assign(topic, PartitionRules.ofRecords(TransformOrder.KEY));
         for (int offset = 0; offset < count; offset++) {
             var original = new ConsumerRecord<byte[], byte[]>("in", 0, offset, null, null);
-            var origin = new RetryOrigin(original, 0, null, FAILURE.getClass().getName());
-            var retry = new ConsumerRecord<byte[], byte[]>("retry", 0, offset, null, null);
+            var origin = new RetryOrigin(original, 0, null, ownFailure, topic.equals("replays"));
+            var retry = new ConsumerRecord<byte[], byte[]>(topic, 0, offset, null, null);
             core.input().polled(queue, List.of(new BufferedRecord(queue, retry, origin)), null, now);
         }
     }

@@ -64,6 +64,6 @@ class DelaysTest extends CoreFixture {
 
     private BufferedRecord retry(int dueInMillis) {
         ConsumerRecord<byte[], byte[]> input = new ConsumerRecord<>("retry", 0, 0, null, null);
-        return new BufferedRecord(queue, input, new RetryOrigin(input, now + millis(dueInMillis), null, null));
+        return new BufferedRecord(queue, input, new RetryOrigin(input, now + millis(dueInMillis), null, null, false));
     }
 }

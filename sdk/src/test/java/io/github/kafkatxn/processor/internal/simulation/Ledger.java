@@ -152,7 +152,14 @@ final class Ledger {
         BufferedRecord record = new BufferedRecord(
                 assignment.queue,
                 entry.input,
-                entry.original == null ? null : new RetryOrigin(entry.original, entry.dueAt, null, entry.ownFailure));
+                entry.original == null
+                        ? null
+                        : new RetryOrigin(
+                                entry.original,
+                                entry.dueAt,
+                                null,
+                                entry.ownFailure,
+                                assignment.log.partition.topic().equals(World.REPLAYS)));
         records.put(record, held);
         return record;
     }

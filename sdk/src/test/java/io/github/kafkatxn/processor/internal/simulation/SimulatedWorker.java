@@ -280,6 +280,7 @@ final class SimulatedWorker {
         Promise.FAIR_DEAD_LETTERS.check(world.now < world.brokenUntil || failedEarlier, "gave up a good record", entry);
         if (blames
                 && entry.ownFailure == null
+                && !entry.input.topic().equals(World.REPLAYS)
                 && !held.hasFailedAlone
                 && !held.blamed
                 // The database may have a move that an earlier owner has blamed.
