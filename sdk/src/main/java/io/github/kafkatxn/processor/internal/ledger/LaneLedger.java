@@ -8,6 +8,7 @@ import io.github.kafkatxn.processor.internal.ledger.core.Check;
 import io.github.kafkatxn.processor.internal.ledger.core.Claim;
 import io.github.kafkatxn.processor.internal.ledger.core.OffsetRanges;
 import io.github.kafkatxn.processor.internal.ledger.core.Standing;
+import io.github.kafkatxn.processor.internal.ledger.core.TransactionClaims;
 import io.github.kafkatxn.processor.internal.rules.Deliveries;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
@@ -19,15 +20,14 @@ import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
@@ -41,11 +41,14 @@ public final class LaneLedger {
 
     /** The claims of one transaction. They have the same id. */
     public static final class Claims {
-        public final Uuid id = Uuid.randomUuid();
-        private final Map<TopicPartition, Claim> byInput = new HashMap<>();
+        private final TransactionClaims decisions = new TransactionClaims(Uuid.randomUuid());
 
         /** The I/O thread of the producer adds the offset of each acknowledged claim. */
         private final Map<TopicPartition, Long> offsets = new ConcurrentHashMap<>();
+
+        public Uuid id() {
+            return decisions.id();
+        }
     }
 
     private final LedgerTopics topics;
@@ -83,7 +86,7 @@ public final class LaneLedger {
      * Settles the records of a poll before their transforms, if that is useful. It saves the work for redeliveries, and
      * gives the first claim of a partition its cut. Records of a topic with another id stop the processor.
      *
-     * @param polled the partitions of the poll, as far as the client reveals them
+     * @param polled the partitions of all records that the member has, as far as the client reveals them
      * @return whether the records must not start now
      */
     public boolean defers(List<BufferedRecord> records, Collection<TopicIdPartition> polled) {
@@ -95,7 +98,8 @@ public final class LaneLedger {
         }
         Set<TopicPartition> inputs =
                 records.stream().map(record -> record.queue.partition).collect(Collectors.toSet());
-        reader.polled(inputs);
+        reader.polled(Stream.concat(inputs.stream(), polled.stream().map(TopicIdPartition::topicPartition))
+                .collect(Collectors.toSet()));
         boolean settles = !inputs.stream().allMatch(reader::hasView)
                 || records.stream().anyMatch(record -> Deliveries.of(record) > 1);
         if (settles) {
@@ -119,9 +123,7 @@ public final class LaneLedger {
                     OffsetRanges offsets = OffsetRanges.of(ofInput.stream()
                             .mapToLong(record -> record.input.offset())
                             .toArray());
-                    Claim claim = reader.withView(input, view -> view.claim(claims.id, offsets))
-                            .orElseGet(() -> Claim.withoutView(claims.id, offsets));
-                    claims.byInput.put(input, claim);
+                    Claim claim = claims.decisions.add(input, offsets, reader::withView);
                     transaction.send(
                             topics.format(input).encode(topics.ledgerOf(input), claim), (metadata, failure) -> {
                                 if (failure == null) {
@@ -139,18 +141,11 @@ public final class LaneLedger {
      */
     public @Nullable TxnError check(Claims claims) {
         try {
-            Map<TopicPartition, Check> checks = reader.readUntil(claims.byInput.keySet(), (input, view) -> {
-                Long offset = claims.offsets.get(input);
-                Check check = offset == null
-                        ? Check.UNCERTAIN
-                        : view.check(Objects.requireNonNull(claims.byInput.get(input)), offset);
-                return check == Check.UNREAD ? null : check;
-            });
-            return checks.entrySet().stream()
-                    .filter(entry -> entry.getValue() != Check.CLEAR)
-                    .max(Map.Entry.comparingByValue())
-                    .map(entry -> refusal(entry.getKey(), entry.getValue()))
-                    .orElse(null);
+            reader.readUntil(
+                    claims.decisions.inputs(),
+                    (input, view) -> claims.decisions.check(input, claims.offsets.get(input), view) ? view : null);
+            TransactionClaims.Refusal refusal = claims.decisions.refusal();
+            return refusal == null ? null : error(refusal.input(), refusal.check());
         } catch (KafkaException e) {
             if (e instanceof ConfigException failure) {
                 stop(failure);
@@ -159,11 +154,13 @@ public final class LaneLedger {
         }
     }
 
-    private TxnError refusal(TopicPartition input, Check check) {
+    private TxnError error(TopicPartition input, Check check) {
         TopicPartition ledger = topics.ledgerOf(input);
         String reason = switch (check) {
-            case RIVAL -> "an earlier claim in " + ledger + " has one of the records";
-            case BELOW_FLOOR -> "the ledger " + ledger + " shows that the group has finished one of the records";
+            case RIVAL -> "an earlier claim in " + ledger + " has one of the records. " + Remedies.FINISHED_BEFORE;
+            case BELOW_FLOOR ->
+                "the ledger " + ledger + " shows that the group has finished one of the records. "
+                        + Remedies.FINISHED_BEFORE;
             case UNCERTAIN -> "the lane has not found its own claim in " + ledger;
             case CLAIMS_LOST -> throw topics.fail(Remedies.claimsLost(ledger));
             case UNREAD, CLEAR -> throw new IllegalArgumentException(check + " is no refusal");

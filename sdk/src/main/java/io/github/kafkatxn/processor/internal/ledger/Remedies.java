@@ -3,13 +3,18 @@ package io.github.kafkatxn.processor.internal.ledger;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigException;
 
-/** The messages for a ledger that cannot decide any more. */
-final class Remedies {
+/** The messages for a ledger that cannot decide any more, or that drops records. */
+public final class Remedies {
     static final String SETTING = "ledgerTopicPrefix (Spring Boot: ledger-topic-prefix)";
 
     static final String NEW_LEDGER = "To continue with an empty ledger, stop all members of the group, choose a new "
             + SETTING + ", create its topics, and delete the old ones. Records that the group has not acknowledged"
             + " can then have their outputs twice";
+
+    /** The ledger cannot tell a reset by a few records from a lost acknowledgement. */
+    public static final String FINISHED_BEFORE = "The cause is an expired lock, a lost acknowledgement, or a reset of"
+            + " the group's offsets. To process records again after a reset, stop all members of the group, choose a new "
+            + SETTING + ", create its topics, and reset the offsets again";
 
     private Remedies() {}
 

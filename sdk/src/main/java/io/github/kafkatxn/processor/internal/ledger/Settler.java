@@ -3,8 +3,8 @@ package io.github.kafkatxn.processor.internal.ledger;
 import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.ledger.core.LedgerView;
-import io.github.kafkatxn.processor.internal.ledger.core.ResetDetector;
 import io.github.kafkatxn.processor.internal.ledger.core.Standing;
+import io.github.kafkatxn.processor.internal.ledger.core.UnsettledRecords;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.LogContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
@@ -14,9 +14,6 @@ import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -42,13 +39,7 @@ final class Settler {
 
     private final BlockingQueue<List<BufferedRecord>> arrivals = new LinkedBlockingQueue<>();
 
-    /** Each waiting record, and since when it waits. */
-    private final Map<BufferedRecord, Long> waiting = new LinkedHashMap<>();
-
-    /** The partitions that have new records since they were last read to the end. */
-    private final Set<TopicPartition> unread = new HashSet<>();
-
-    private final Map<TopicPartition, ResetDetector> resets = new HashMap<>();
+    private final UnsettledRecords<BufferedRecord> waiting;
     private final WarningLimiter warnings = new WarningLimiter();
     private final ClaimLookup lookup;
     private long nextStartOffsets;
@@ -70,6 +61,7 @@ final class Settler {
         this.backoff = backoff;
         this.topics = topics;
         this.reader = reader;
+        this.waiting = new UnsettledRecords<>(reader::withView);
         this.lookup = new ClaimLookup(
                 topics,
                 reader,
@@ -109,15 +101,13 @@ final class Settler {
                 records != null;
                 records = arrivals.poll()) {
             for (BufferedRecord record : records) {
-                waiting.put(record, lane.now());
-                unread.add(record.queue.partition);
+                waiting.add(record, record.queue.partition, record.input.offset(), lane.now());
             }
         }
-        waiting.keySet().removeIf(record -> shared.isLost(record.queue));
+        waiting.removeIf(record -> shared.isLost(record.queue));
     }
 
     private Duration idle() {
-        unread.clear();
         reader.forgetIdle();
         return IDLE_WAIT;
     }
@@ -136,86 +126,49 @@ final class Settler {
     }
 
     private Duration settle(Consumer<Map<BufferedRecord, Standing>> listener) {
-        waiting.keySet().stream()
-                .map(record -> record.queue.partition)
-                .filter(partition -> !reader.hasView(partition))
-                .forEach(unread::add);
+        Set<TopicPartition> unread = waiting.unread();
         reader.readToEnd(unread, LedgerView::position);
-        unread.clear();
-        Map<BufferedRecord, Standing> standings = standings();
-        Map<TopicPartition, Long> contested = new HashMap<>();
-        standings.forEach((record, standing) -> {
-            if (standing instanceof Standing.Contested rival) {
-                contested.merge(record.queue.partition, rival.ledgerOffset(), Math::min);
-            }
-        });
+        waiting.read(unread);
+        Map<TopicPartition, Long> contested = waiting.contested();
         if (!contested.isEmpty()) {
             lookup.lookUp(contested);
-            standings = standings();
         }
-        standings.forEach(this::warnOfLongWait);
-        standings.values().removeIf(Standing.Contested.class::isInstance);
-        Map<BufferedRecord, Long> belowFloor = new LinkedHashMap<>();
-        standings.forEach((record, standing) -> {
-            if (standing instanceof Standing.BelowFloor below) {
-                belowFloor.put(record, below.floor());
-            }
-        });
-        standings.keySet().removeAll(belowFloor.keySet());
-        if (standings.values().stream().anyMatch(Standing.Committed.class::isInstance)) {
+        Map<BufferedRecord, Standing> decided = waiting.decided();
+        if (decided.values().stream().anyMatch(Standing.Committed.class::isInstance)) {
             // Not every version of the client reveals the topic id of a poll.
-            topics.confirm(standings.keySet().stream()
+            topics.confirm(decided.keySet().stream()
                     .map(record -> record.queue.partition.topic())
                     .toList());
         }
-        report(standings, listener);
-        report(finished(belowFloor), listener);
+        report(decided, listener);
+        waiting.standings().forEach(this::warnOfLongWait);
+        if (lane.now() >= nextStartOffsets && waiting.hasRecordsBelowFloor()) {
+            nextStartOffsets = lane.now() + IDLE_WAIT.toNanos();
+            report(finished(), listener);
+        }
         return contested.isEmpty() ? ClaimLookup.POLL : Duration.ZERO;
     }
 
-    private Map<BufferedRecord, Standing> standings() {
-        Map<BufferedRecord, Standing> standings = new LinkedHashMap<>();
-        for (BufferedRecord record : waiting.keySet()) {
-            reader.withView(record.queue.partition, view -> view.standing(record.input.offset()))
-                    .ifPresent(standing -> standings.put(record, standing));
+    /** {@return those of the records below the floor that the group has finished} */
+    private Map<BufferedRecord, Standing> finished() {
+        var finished = waiting.finished(topics.fetchStartOffsets(), lane.now());
+        UnsettledRecords.Reset reset = finished.reset();
+        if (reset != null) {
+            throw topics.fail(Remedies.reset(lane.settings.groupId, reset.input(), reset.startOffset(), reset.floor()));
         }
-        return standings;
-    }
-
-    /** {@return those of the records below these floors that the group has finished} */
-    private Map<BufferedRecord, Standing> finished(Map<BufferedRecord, Long> floors) {
-        Map<BufferedRecord, Standing> finished = new LinkedHashMap<>();
-        if (floors.isEmpty() || lane.now() < nextStartOffsets) {
-            return finished;
-        }
-        nextStartOffsets = lane.now() + IDLE_WAIT.toNanos();
-        Map<TopicPartition, Long> startOffsets = topics.fetchStartOffsets();
-        floors.forEach((record, floor) -> {
-            TopicPartition input = record.queue.partition;
-            Long startOffset = startOffsets.get(input);
-            if (startOffset == null) {
-                return;
-            }
-            switch (resets.computeIfAbsent(input, partition -> new ResetDetector())
-                    .reported(startOffset, floor, lane.now())) {
-                case FINISHED -> finished.put(record, new Standing.BelowFloor(floor));
-                case RESET -> throw topics.fail(Remedies.reset(lane.settings.groupId, input, startOffset, floor));
-                case ASK_AGAIN -> LOG.debug("{}: {} waits for a start offset of at least {}", lane, record, floor);
-            }
-        });
-        return finished;
+        return finished.records();
     }
 
     private void report(Map<BufferedRecord, Standing> settled, Consumer<Map<BufferedRecord, Standing>> listener) {
         if (!settled.isEmpty()) {
-            waiting.keySet().removeAll(settled.keySet());
+            waiting.removeIf(settled::containsKey);
             listener.accept(settled);
         }
     }
 
     private void warnOfLongWait(BufferedRecord record, Standing standing) {
         long now = lane.now();
-        if (now - waiting.getOrDefault(record, now) < LONG_WAIT.toNanos()) {
+        if (now - waiting.since(record) < LONG_WAIT.toNanos()) {
             return;
         }
         TopicPartition ledger = topics.ledgerOf(record.queue.partition);

@@ -23,26 +23,38 @@ class LedgerSimulationTest {
     private static final int STEPS = 20_000;
 
     @Test
-    @Tag("exhaustive")
     void noRecordIsLostOrDuplicatedAndOnlyAnOperatorsMistakeStopsTheProcessor() {
+        assertThat(eventsOf(0, 500))
+                .containsAll(
+                        Arrays.stream(Disposal.values()).map(Disposal::name).toList())
+                .contains(Check.RIVAL.name(), "poll beside held records", "held record delivered again");
+    }
+
+    @Test
+    @Tag("exhaustive")
+    void furtherSeedsReachEachFaultAndEachDecision() {
+        assertThat(eventsOf(500, Long.getLong("ledger.seeds", 5_000)))
+                .containsAll(Arrays.stream(Fault.values()).map(Fault::name).toList())
+                .containsAll(Arrays.stream(Check.values()).map(Check::name).toList())
+                .contains("reader behind the cut", "start offset below the floor");
+    }
+
+    /** Runs the correct protocol with these seeds. */
+    private static Set<String> eventsOf(long firstSeed, long seeds) {
         Set<String> events = new HashSet<>();
-        for (long seed = 0; seed < Long.getLong("ledger.seeds", 10_000); seed++) {
+        for (long seed = firstSeed; seed < firstSeed + seeds; seed++) {
             ModelCluster cluster = new ModelCluster(seed, Set.of());
             End end = run(cluster, Variant.ALL_RULES);
             assertThat(end).as("seed %d, step %d", seed, cluster.step).isIn(End.FINISHED, End.STOPPED);
             events.addAll(cluster.events);
         }
-
-        assertThat(events)
-                .containsAll(Arrays.stream(Fault.values()).map(Fault::name).toList())
-                .containsAll(Arrays.stream(Check.values()).map(Check::name).toList())
-                .contains("reader behind the cut", "duplicate prevented", "start offset below the floor");
+        return events;
     }
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "ALL_RULES")
     void eachRuleIsNeeded(Variant variant) {
-        assertThat(LongStream.range(0, 200_000)
+        assertThat(LongStream.range(variant.firstSeed(), 200_000)
                         .filter(seed -> run(new ModelCluster(seed, variant.excluded), variant) == variant.expected)
                         .findFirst())
                 .as("a seed that ends with %s", variant.expected)

@@ -41,6 +41,7 @@ final class ModelCluster {
         EXPIRED_LOCK,
         CRASH,
         PAUSE,
+        WAITING_RECORD,
         TRANSACTION_TIMEOUT,
         NEW_LEADER,
         COMMIT_IN_DOUBT,

@@ -17,18 +17,47 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.Function;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /**
- * A lane of the ledger's simulation. Each request is one step, and the steps of its threads interleave. The real
- * {@link LedgerView} and {@link ResetDetector} make the decisions.
+ * A lane of the ledger's simulation. Each request is one step, and the steps of its threads interleave. It only carries
+ * out what {@link TransactionClaims}, {@link UnsettledRecords} and {@link Disposal} decide, unless its {@link Variant}
+ * breaks a rule. It polls while it holds records, so it can receive a record that it still has.
  */
-final class ModelMember {
+final class ModelMember implements Views {
     private static final long STEP_NANOS = Duration.ofMillis(20).toNanos();
+    private static final List<TopicPartition> INPUTS =
+            List.of(new TopicPartition("in", 0), new TopicPartition("in", 1));
 
-    private record Written(Claim claim, int offset) {}
+    /** One delivery of a record. */
+    private static final class Delivery {
+        final Input record;
+        boolean lost;
+
+        /** Its transform is slow, or waits for another attempt. */
+        int heldUntil;
+
+        /** The claim of its failed transaction. */
+        Uuid ownClaim;
+
+        Delivery(Input record) {
+            this.record = record;
+        }
+    }
+
+    /** The steps of a round of the thread that settles. */
+    private enum Round {
+        RECEIVE,
+        READ,
+        LOOK_UP,
+        DECIDE,
+        ASK_FOR_START_OFFSETS
+    }
 
     private record Deletion(int partition, long before) {}
 
@@ -39,15 +68,30 @@ final class ModelMember {
     private final SplittableRandom random;
     private final Variant variant;
     private final LedgerView[] views = new LedgerView[PARTITIONS];
-    private final ResetDetector[] resets = {new ResetDetector(), new ResetDetector()};
     private final List<Deletion> deletions = new ArrayList<>();
+    private final Map<Input, Delivery> acquired = new HashMap<>();
 
-    /** The records that wait for the ledger, each with the end of the ledger when it began to wait. */
-    private final Map<Input, Integer> unsettled = new LinkedHashMap<>();
+    private final List<Delivery> arrivals = new ArrayList<>();
+    private final UnsettledRecords<Delivery> unsettled = new UnsettledRecords<>(this);
+    private Round round = Round.RECEIVE;
 
-    private final List<Input> ready = new ArrayList<>();
-    private final List<Input> toAccept = new ArrayList<>();
-    private final Map<Integer, Written> written = new HashMap<>();
+    /** The ends of the ledger partitions that this round must still read. */
+    private final Map<Integer, Integer> ends = new LinkedHashMap<>();
+
+    private final List<Delivery> ready = new ArrayList<>();
+    private final List<Delivery> toAccept = new ArrayList<>();
+
+    private List<Delivery> inTransaction = List.of();
+    private TransactionClaims claims;
+
+    /** The ledger offset of each claim of the transaction, and the partitions whose check needs more of the ledger. */
+    private final Map<Integer, Long> written = new HashMap<>();
+
+    private final List<Integer> unchecked = new ArrayList<>();
+
+    /** The claims as the core has created them, where a variant has written others. */
+    private final Map<Claim, Claim> originals = new HashMap<>();
+
     private Txn txn;
     private boolean mayCommit;
     private boolean suspectsRivals;
@@ -63,7 +107,12 @@ final class ModelMember {
     }
 
     boolean isIdle() {
-        return txn == null && unsettled.isEmpty() && ready.isEmpty() && toAccept.isEmpty();
+        return txn == null && arrivals.isEmpty() && unsettled.isEmpty() && ready.isEmpty() && toAccept.isEmpty();
+    }
+
+    @Override
+    public <T> Optional<T> withView(TopicPartition input, Function<LedgerView, T> use) {
+        return Optional.ofNullable(views[input.partition()]).map(use);
     }
 
     void step() {
@@ -96,27 +145,45 @@ final class ModelMember {
     }
 
     private void pollOrAcknowledge() {
-        if (!isIdle()) {
-            toAccept.forEach(record -> cluster.acknowledge(this, record, true));
+        if (!toAccept.isEmpty()) {
+            toAccept.forEach(delivery -> acknowledge(delivery, true));
             toAccept.clear();
-            return;
-        }
-        List<Input> records = cluster.acquire(this);
-        suspectsRivals = records.stream().anyMatch(cluster::isRedelivered);
-        // The look before the transform only saves work, so the protocol must be safe without it.
-        if (variant == Variant.CHECK_ONLY_BEFORE_THE_CLAIM || (suspectsRivals && random.nextBoolean())) {
-            hold(records);
-        } else {
-            ready.addAll(records);
+        } else if (isIdle() || random.nextInt(4) == 0) {
+            poll();
         }
     }
 
-    private void hold(List<Input> records) {
-        if (variant == Variant.NO_LEDGER) {
-            ready.addAll(records);
-        } else {
-            records.forEach(record -> unsettled.put(record, cluster.partitions[record.partition()].ledger.size()));
+    private void poll() {
+        List<Delivery> polled =
+                cluster.acquire(this).stream().map(Delivery::new).toList();
+        if (!polled.isEmpty() && !isIdle()) {
+            cluster.events.add("poll beside held records");
         }
+        for (Delivery delivery : polled) {
+            delivery.heldUntil = cluster.happens(Fault.WAITING_RECORD, 10) ? cluster.step + random.nextInt(400) : 0;
+            Delivery replaced = acquired.put(delivery.record, delivery);
+            if (replaced != null) {
+                cluster.events.add("held record delivered again");
+                replaced.lost = true;
+            }
+        }
+        suspectsRivals = polled.stream().anyMatch(delivery -> cluster.isRedelivered(delivery.record));
+        // The look before the transform only saves work, so the protocol must be safe without it.
+        if (variant == Variant.CHECK_ONLY_BEFORE_THE_CLAIM || (suspectsRivals && random.nextBoolean())) {
+            settleLater(polled);
+        } else {
+            ready.addAll(polled);
+        }
+    }
+
+    private void acknowledge(Delivery delivery, boolean accepts) {
+        if (acquired.remove(delivery.record, delivery)) {
+            cluster.acknowledge(this, delivery.record, accepts);
+        }
+    }
+
+    private void settleLater(List<Delivery> deliveries) {
+        (variant == Variant.NO_LEDGER ? ready : arrivals).addAll(deliveries);
     }
 
     /** One request of the reader with {@code read_uncommitted}. */
@@ -136,7 +203,7 @@ final class ModelMember {
             }
         } else if (view.position() < partition.ledger.size()) {
             Entry entry = partition.ledger.get((int) view.position());
-            Claim claim = entry.claim();
+            Claim claim = originals.getOrDefault(entry.claim(), entry.claim());
             boolean own = entry.txn().owner == this;
             if (variant == Variant.IGNORE_OPEN_CLAIMS && !own && entry.txn().outcome == Outcome.OPEN) {
                 view.advanceTo(view.position() + 1);
@@ -168,47 +235,82 @@ final class ModelMember {
     }
 
     private void settle() {
-        if (unsettled.isEmpty()) {
-            return;
-        }
-        Input record = List.copyOf(unsettled.keySet()).get(random.nextInt(unsettled.size()));
-        LedgerView view = views[record.partition()];
-        if (view == null || view.position() < unsettled.get(record)) {
-            read(record.partition());
-            return;
-        }
-        Standing standing = view.standing(record.offset());
-        if (standing instanceof Standing.Contested contested) {
-            lookUp(record.partition(), contested.ledgerOffset());
-        } else if (standing instanceof Standing.Committed) {
-            cluster.events.add("duplicate prevented");
-            move(record, toAccept);
-        } else if (standing instanceof Standing.BelowFloor below && variant != Variant.IGNORE_THE_FLOOR) {
-            settleBelowFloor(record, below.floor());
-        } else {
-            move(record, ready);
-        }
-    }
-
-    private void settleBelowFloor(Input record, long floor) {
-        if (variant == Variant.ACCEPT_BELOW_THE_FLOOR) {
-            move(record, toAccept);
-            return;
-        }
-        int startOffset = cluster.reportedStartOffset(record.partition());
-        switch (resets[record.partition()].reported(startOffset, floor, cluster.step * STEP_NANOS)) {
-            case FINISHED -> {
-                unsettled.remove(record);
-                cluster.acknowledge(this, record, false);
+        switch (round) {
+            case RECEIVE -> receive();
+            case READ -> readToEnd();
+            case LOOK_UP -> {
+                unsettled.contested().forEach((input, from) -> lookUp(input.partition(), from));
+                round = Round.DECIDE;
             }
-            case ASK_AGAIN -> cluster.events.add("start offset below the floor");
-            case RESET -> throw new Ended(cluster.wasReset ? End.STOPPED : End.NEEDLESS_STOP);
+            case DECIDE -> {
+                dispose(unsettled.decided());
+                round = unsettled.hasRecordsBelowFloor() ? Round.ASK_FOR_START_OFFSETS : Round.RECEIVE;
+            }
+            case ASK_FOR_START_OFFSETS -> {
+                settleBelowFloor();
+                round = Round.RECEIVE;
+            }
         }
     }
 
-    private void move(Input record, List<Input> target) {
-        unsettled.remove(record);
-        target.add(record);
+    private void receive() {
+        arrivals.forEach(each -> unsettled.add(each, INPUTS.get(each.record.partition()), each.record.offset(), now()));
+        arrivals.clear();
+        unsettled.removeIf(delivery -> delivery.lost);
+        if (!unsettled.isEmpty()) {
+            unsettled
+                    .unread()
+                    .forEach(input -> ends.put(input.partition(), cluster.partitions[input.partition()].ledger.size()));
+            round = ends.isEmpty() ? Round.LOOK_UP : Round.READ;
+        }
+    }
+
+    private void readToEnd() {
+        int partition = ends.keySet().iterator().next();
+        if (views[partition] == null || views[partition].position() < ends.get(partition)) {
+            read(partition);
+        } else {
+            ends.remove(partition);
+            unsettled.read(List.of(INPUTS.get(partition)));
+            round = ends.isEmpty() ? Round.LOOK_UP : Round.READ;
+        }
+    }
+
+    private void settleBelowFloor() {
+        if (variant == Variant.IGNORE_THE_FLOOR || variant == Variant.ACCEPT_BELOW_THE_FLOOR) {
+            Map<Delivery, Standing> below = unsettled.standings();
+            below.values().removeIf(standing -> !(standing instanceof Standing.BelowFloor));
+            unsettled.removeIf(below::containsKey);
+            (variant == Variant.IGNORE_THE_FLOOR ? ready : toAccept).addAll(below.keySet());
+            return;
+        }
+        Map<TopicPartition, Long> startOffsets = new HashMap<>();
+        INPUTS.forEach(input -> startOffsets.put(input, (long) cluster.reportedStartOffset(input.partition())));
+        var finished = unsettled.finished(startOffsets, now());
+        if (finished.reset() != null) {
+            throw new Ended(cluster.wasReset ? End.STOPPED : End.NEEDLESS_STOP);
+        }
+        if (finished.records().isEmpty()) {
+            cluster.events.add("start offset below the floor");
+        }
+        dispose(finished.records());
+    }
+
+    private void dispose(Map<Delivery, Standing> settled) {
+        unsettled.removeIf(settled::containsKey);
+        settled.forEach((delivery, standing) -> {
+            Disposal disposal = Disposal.of(standing, delivery.ownClaim);
+            cluster.events.add(disposal.name());
+            switch (disposal) {
+                case TRANSFORM, SEND_AGAIN -> ready.add(delivery);
+                case ACCEPT_AS_OWN, ACCEPT_AS_DUPLICATE -> toAccept.add(delivery);
+                case RELEASE -> acknowledge(delivery, false);
+            }
+        });
+    }
+
+    private long now() {
+        return cluster.step * STEP_NANOS;
     }
 
     private void transact() {
@@ -230,12 +332,18 @@ final class ModelMember {
     }
 
     private void begin() {
-        if (!ready.isEmpty()) {
-            List<Input> taken = ready.subList(0, random.nextBoolean() ? ready.size() : 1);
-            txn = new Txn(this, taken);
-            taken.clear();
+        ready.removeIf(delivery -> delivery.lost);
+        inTransaction = ready.stream()
+                .filter(delivery -> delivery.heldUntil <= cluster.step)
+                .limit(random.nextBoolean() ? Long.MAX_VALUE : 1)
+                .toList();
+        if (!inTransaction.isEmpty()) {
+            ready.removeAll(inTransaction);
+            txn = new Txn(this, inTransaction.stream().map(each -> each.record).toList());
             cluster.running.add(txn);
+            claims = new TransactionClaims(new Uuid(random.nextLong(), random.nextLong()));
             written.clear();
+            unchecked.clear();
             mayCommit = variant == Variant.NO_LEDGER;
         }
     }
@@ -245,20 +353,22 @@ final class ModelMember {
             fail();
             return;
         }
-        Uuid id = new Uuid(random.nextLong(), random.nextLong());
         OffsetRanges records = OffsetRanges.of(txn.records.stream()
                 .filter(record -> record.partition() == partition)
                 .mapToLong(Input::offset)
                 .toArray());
+        Claim claim = claims.add(INPUTS.get(partition), records, this);
         LedgerView view = views[partition];
-        Claim claim = view == null ? Claim.withoutView(id, records) : view.claim(id, records);
         if (view != null
                 && variant == (view.isComplete() ? Variant.CUT_ABOVE_THE_FLOOR : Variant.CUT_FROM_AN_INCOMPLETE_VIEW)) {
             long cut = view.isComplete() || view.size() == 0 ? view.position() : 0;
-            claim = new Claim(id, records, claim.floor(), cut);
+            Claim original = claim;
+            claim = new Claim(claim.id(), records, claim.floor(), cut);
+            originals.put(claim, original);
         }
         List<Entry> ledger = cluster.partitions[partition].ledger;
-        written.put(partition, new Written(claim, ledger.size()));
+        written.put(partition, (long) ledger.size());
+        unchecked.add(partition);
         ledger.add(new Entry(txn, claim));
         if (cluster.happens(Fault.LOST_CLAIM_RESPONSE, 2)) {
             fail();
@@ -272,32 +382,34 @@ final class ModelMember {
             mayCommit = true;
             return;
         }
-        for (Map.Entry<Integer, Written> entry : written.entrySet()) {
-            int partition = entry.getKey();
-            Written own = entry.getValue();
-            Check check = views[partition] == null ? Check.UNREAD : views[partition].check(own.claim(), own.offset());
-            cluster.events.add(check.name());
-            if (check == Check.CLEAR || (check == Check.BELOW_FLOOR && variant == Variant.IGNORE_THE_FLOOR)) {
-                continue;
-            }
-            if (check == Check.UNREAD) {
-                read(partition);
-            } else if (check == Check.CLAIMS_LOST) {
-                throw new Ended(cluster.hasLostClaims ? End.STOPPED : End.NEEDLESS_STOP);
-            } else if (check != Check.RIVAL || !opposes(partition, own, fences)) {
-                fail();
-            }
+        unchecked.removeIf(partition -> views[partition] != null
+                && claims.check(INPUTS.get(partition), written.get(partition), views[partition]));
+        if (!unchecked.isEmpty()) {
+            cluster.events.add(Check.UNREAD.name());
+            read(unchecked.get(random.nextInt(unchecked.size())));
             return;
         }
-        mayCommit = true;
+        TransactionClaims.Refusal refusal = claims.refusal();
+        Check check = refusal == null ? Check.CLEAR : refusal.check();
+        cluster.events.add(check.name());
+        if (refusal == null || (check == Check.BELOW_FLOOR && variant == Variant.IGNORE_THE_FLOOR)) {
+            mayCommit = true;
+        } else if (check == Check.CLAIMS_LOST) {
+            throw new Ended(cluster.hasLostClaims ? End.STOPPED : End.NEEDLESS_STOP);
+        } else if (check == Check.RIVAL && opposes(refusal.input().partition(), fences)) {
+            unchecked.add(refusal.input().partition());
+        } else {
+            fail();
+        }
     }
 
     /** Lets a variant fence an open rival, or wait for it. Returns whether the transaction stays open. */
-    private boolean opposes(int partition, Written own, boolean fences) {
+    private boolean opposes(int partition, boolean fences) {
         for (Input record : txn.records) {
             if (record.partition() == partition
+                    && views[partition] != null
                     && views[partition].standing(record.offset()) instanceof Standing.Contested rival
-                    && rival.ledgerOffset() < own.offset()) {
+                    && rival.ledgerOffset() < written.get(partition)) {
                 if (fences) {
                     cluster.end(
                             cluster.partitions[partition]
@@ -322,7 +434,7 @@ final class ModelMember {
         if (inDoubt || txn.outcome == Outcome.ABORTED) {
             fail();
         } else {
-            toAccept.addAll(txn.records);
+            toAccept.addAll(inTransaction);
             txn = null;
         }
     }
@@ -330,13 +442,14 @@ final class ModelMember {
     /** Aborts, or replaces the producer. Neither undoes a commit. */
     private void fail() {
         cluster.end(txn, Outcome.ABORTED);
-        written.forEach((partition, own) -> {
+        written.forEach((partition, offset) -> {
             if (variant == Variant.TRUST_THE_PRODUCER_ABOUT_ABORTS && views[partition] != null) {
-                views[partition].lookedUp(own.offset(), own.offset() + 1, Set.of());
+                views[partition].lookedUp(offset, offset + 1, Set.of());
             }
         });
         suspectsRivals = true;
-        hold(txn.records);
+        inTransaction.forEach(delivery -> delivery.ownClaim = claims.id());
+        settleLater(inTransaction);
         txn = null;
     }
 }

@@ -32,4 +32,14 @@ enum Variant {
         this.expected = expected;
         this.excluded = Set.of(excluded);
     }
+
+    /** {@return where the search for a failing seed begins} Some failures are rare, so this saves seconds. */
+    long firstSeed() {
+        return switch (this) {
+            case DECIDE_WITH_AN_INCOMPLETE_VIEW -> 8_500;
+            case CUT_FROM_AN_INCOMPLETE_VIEW -> 6_200;
+            case ACCEPT_BELOW_THE_FLOOR -> 1_900;
+            default -> 0;
+        };
+    }
 }

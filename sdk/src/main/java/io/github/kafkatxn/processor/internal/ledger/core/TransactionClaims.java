@@ -1,0 +1,64 @@
+package io.github.kafkatxn.processor.internal.ledger.core;
+
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/** The claims of one transaction, one for each input partition. Decides whether it may commit. Not thread-safe. */
+public final class TransactionClaims {
+
+    /** The check that forbids the commit, and its input partition. */
+    public record Refusal(TopicPartition input, Check check) {}
+
+    private final Uuid id;
+    private final Map<TopicPartition, Claim> claims = new LinkedHashMap<>();
+    private final Map<TopicPartition, Check> checks = new LinkedHashMap<>();
+
+    /** @param id random; all claims of the transaction have it */
+    public TransactionClaims(Uuid id) {
+        this.id = id;
+    }
+
+    public Uuid id() {
+        return id;
+    }
+
+    public Set<TopicPartition> inputs() {
+        return Collections.unmodifiableSet(claims.keySet());
+    }
+
+    /** {@return the claim that the transaction must write for its records of this partition} */
+    public Claim add(TopicPartition input, OffsetRanges records, Views views) {
+        Claim claim =
+                views.withView(input, view -> view.claim(id, records)).orElseGet(() -> Claim.withoutView(id, records));
+        claims.put(input, claim);
+        checks.put(input, Check.UNREAD);
+        return claim;
+    }
+
+    /**
+     * Checks the claim of one partition.
+     *
+     * @param offset where the claim is in the ledger; null if no broker has acknowledged it
+     * @return false if the lane must read the view further, and call this again
+     */
+    public boolean check(TopicPartition input, @Nullable Long offset, LedgerView view) {
+        Check check = offset == null ? Check.UNCERTAIN : view.check(Objects.requireNonNull(claims.get(input)), offset);
+        checks.put(input, check);
+        return check != Check.UNREAD;
+    }
+
+    /** {@return the gravest reason to abort; null only if each claim is clear} */
+    public @Nullable Refusal refusal() {
+        return checks.entrySet().stream()
+                .filter(entry -> entry.getValue() != Check.CLEAR)
+                .max(Map.Entry.comparingByValue())
+                .map(entry -> new Refusal(entry.getKey(), entry.getValue()))
+                .orElse(null);
+    }
+}
