@@ -72,7 +72,7 @@ class SdkArchitectureTest {
             .whereLayer("share")
             .mayOnlyBeAccessedByLayers("share requests", "producer", "processor", "metrics")
             .whereLayer("share requests")
-            .mayOnlyBeAccessedByLayers("producer", "processor")
+            .mayOnlyBeAccessedByLayers("share", "producer", "processor")
             .whereLayer("producer")
             .mayOnlyBeAccessedByLayers("deadletter", "processor", "metrics")
             .whereLayer("deadletter")

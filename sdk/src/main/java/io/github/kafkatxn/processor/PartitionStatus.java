@@ -5,7 +5,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one partition of an {@link ExactlyOnceProcessor}.
+ * The state of one partition of an {@link ExactlyOnceProcessor}, or of its oldest record in a {@link ShareProcessor}.
  *
  * @param partition an input partition, or a partition of a retry topic
  * @param position the offset of the first record that is not committed; -1 if it is not known yet

@@ -7,10 +7,15 @@ import io.github.kafkatxn.processor.internal.preflight.ShareGroupConfig;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.function.Supplier;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.Serializer;
 import org.slf4j.Logger;
@@ -104,6 +109,24 @@ public final class ShareProcessor extends Processor {
      */
     public Optional<Guarantee> guarantee() {
         return check.guarantee();
+    }
+
+    /**
+     * {@return the oldest unfinished record of each partition of which this instance has records, and what it waits
+     * for} A broker delivers only 2,000 records after the oldest one of the whole group, so the lowest position of all
+     * instances can hold up a partition. The lag is always -1. The list is sorted by topic and partition. Any thread
+     * may call this method. It does not ask a broker.
+     */
+    public List<PartitionStatus> status() {
+        Map<TopicPartition, PartitionStatus> oldest =
+                new TreeMap<>(Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition));
+        lanes.forEach(lane -> lane.operations()
+                .status()
+                .forEach(record -> oldest.merge(
+                        record.partition(),
+                        record,
+                        BinaryOperator.minBy(Comparator.comparingLong(PartitionStatus::position)))));
+        return List.copyOf(oldest.values());
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.share;
 
 import io.github.kafkatxn.internal.client.ClientVersion;
+import io.github.kafkatxn.internal.client.HeldBatches;
 import io.github.kafkatxn.internal.client.Polls;
 import io.github.kafkatxn.internal.client.ShareConsumerInternals;
 import io.github.kafkatxn.internal.client.ShareConsumerInternals.PartitionAcknowledgements;
@@ -10,6 +11,7 @@ import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnResult;
+import io.github.kafkatxn.share.internal.ShareConsumerAccess;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -80,6 +82,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TransactionalShareConsumer<K, V> implements AutoCloseable {
     private static final String EXPLICIT = "explicit";
+
+    static {
+        ShareConsumerAccess.register(TransactionalShareConsumer::heldBatches);
+    }
 
     private record RecordPosition(TopicPartition partition, long offset) {}
 
@@ -394,6 +400,10 @@ public final class TransactionalShareConsumer<K, V> implements AutoCloseable {
     @Override
     public void close() {
         client.close();
+    }
+
+    private @Nullable HeldBatches<K, V> heldBatches() {
+        return internals == null ? null : internals.heldBatches();
     }
 
     private void trackRenewal(String topic, int partition, long offset, AcknowledgeType type) {

@@ -71,10 +71,14 @@ public final class ManagedProcessor {
     }
 
     /**
-     * {@return the {@linkplain ExactlyOnceProcessor#status status of each partition} of this instance} It is empty for
-     * a share group, and if the processor does not run. Does not wait for a broker or a restart.
+     * {@return the {@linkplain ExactlyOnceProcessor#status status of each partition} of this instance} In a share
+     * group, that is its {@linkplain ShareProcessor#status oldest record}. It is empty if the processor does not run.
+     * Does not wait for a broker or a restart.
      */
     public List<PartitionStatus> partitions() {
+        if (processor instanceof ShareProcessor member) {
+            return member.status();
+        }
         return processor instanceof ExactlyOnceProcessor member ? member.status() : List.of();
     }
 

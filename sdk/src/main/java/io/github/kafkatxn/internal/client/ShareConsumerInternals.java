@@ -184,6 +184,11 @@ public final class ShareConsumerInternals<K, V> {
         }
     }
 
+    /** {@return null if this client cannot fetch while it holds records} */
+    public @Nullable HeldBatches<K, V> heldBatches() {
+        return HeldBatches.find(this::fetch);
+    }
+
     private static @Nullable Field findBatches() {
         try {
             return accessible(ShareFetch.class, "batches");

@@ -15,7 +15,9 @@ public final class AcquisitionSize {
     /** By default, a broker lets a whole group lock this many records of a partition. */
     private static final int MOST_RECORDS = 2_000;
 
-    private static final long SOON = Duration.ofSeconds(1).toNanos();
+    /** The time in which the workers should finish one acquisition. */
+    static final long SOON = Duration.ofSeconds(1).toNanos();
+
     private static final long MOST_BYTES = 32L << 20;
 
     /** The lane's part of the heap. */
@@ -60,14 +62,18 @@ public final class AcquisitionSize {
         }
     }
 
-    /** The workers have finished all acquired records. */
+    long mostBytes() {
+        return Math.min(MOST_BYTES, heap / 20);
+    }
+
+    /** The workers have tried all acquired records, and need further ones. */
     void finished(long now) {
         if (records == 0) {
             return;
         }
         long recordsPerWorker = ((long) records + workers - 1) / workers;
         long inTime = workers * (SOON * recordsPerWorker / Math.max(1, now - since));
-        long inMemory = Math.min(MOST_BYTES, heap / 20) * records / bytes;
+        long inMemory = mostBytes() * records / bytes;
         long proven = Math.min(largest(workers), Math.max(size, 2L * records));
         size = (int) Math.max(workers, Math.min(proven, Math.min(inTime, inMemory)));
         records = 0;
@@ -91,7 +97,7 @@ public final class AcquisitionSize {
         return size;
     }
 
-    /** {@return whether the lane acquires its records} It then receives no others before it has committed them. */
+    /** {@return whether the lane acquires its records} It then commits them before it acquires many others. */
     boolean isInUse() {
         return inUse;
     }

@@ -1,8 +1,10 @@
 package io.github.kafkatxn.processor.internal.core;
 
+import io.github.kafkatxn.processor.WaitReason;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.jspecify.annotations.Nullable;
 
@@ -54,10 +56,13 @@ public final class InputView extends CoreView {
         return queue.unread() > 0;
     }
 
-    /** Adds records that each have a queue of their own. The input can fetch no others before their commit. */
+    /** Adds records that each have a queue of their own. */
     public void acquired(List<BufferedRecord> records, long now) {
         core.acquisitions.acquired(records, now);
-        core.interval.restart(now);
+        // A trickle of records must not delay an open transaction again and again.
+        if (core.turns.waitsForRecords()) {
+            core.interval.restart(now);
+        }
         records.forEach(record -> polled(record.queue, List.of(record), null, now));
     }
 
@@ -70,6 +75,30 @@ public final class InputView extends CoreView {
     public int acquisitionSize(long now) {
         core.measureAcquisition(now);
         return core.acquisitions.size(now);
+    }
+
+    /** {@return how many records a poll should acquire beside those that the lane still has; 0 for no poll} */
+    public int acquisitionRoom(long now) {
+        return core.scheduler.throttles(now) == WaitReason.OUTAGE ? 0 : core.room.room(now);
+    }
+
+    /** Drops the acquired records that would wait far too long, as far as they may be released, and returns them. */
+    public List<BufferedRecord> takeSurplus(Predicate<BufferedRecord> mayRelease, long now) {
+        boolean inOutage = !core.outages.isEmpty()
+                || core.scheduler.throttles(now) == WaitReason.OUTAGE
+                || core.memory.hasManyOutputs();
+        List<BufferedRecord> surplus =
+                core.surplus.find(inOutage, now).stream().filter(mayRelease).toList();
+        if (!surplus.isEmpty()) {
+            remove(surplus.stream().map(record -> record.queue).toList());
+            core.acquisitions.lost();
+        }
+        return surplus;
+    }
+
+    /** {@return whether an attempt of the record has failed without a crash, and the record needs another one} */
+    public boolean awaitsRetry(BufferedRecord record) {
+        return record.hasFailed() && !record.hasOutputs();
     }
 
     /** Adds the only record of a queue, which must not reach the transform. */

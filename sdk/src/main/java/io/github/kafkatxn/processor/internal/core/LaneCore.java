@@ -22,6 +22,8 @@ public final class LaneCore {
     final CommitInterval interval;
     final Turns turns;
     final AcquisitionSize acquisitions;
+    final AcquisitionRoom room;
+    final SurplusRecords surplus;
     Phase phase = Phase.RUNNING;
     boolean paused;
     long changes;
@@ -45,6 +47,8 @@ public final class LaneCore {
         this.interval = new CommitInterval(settings, memory);
         this.turns = new Turns(partitions, memory, pace, interval, quota, random);
         this.acquisitions = new AcquisitionSize(settings.workers(), heap);
+        this.room = new AcquisitionRoom(partitions, settings.workers(), acquisitions);
+        this.surplus = new SurplusRecords(partitions, room);
     }
 
     public InputView input() {

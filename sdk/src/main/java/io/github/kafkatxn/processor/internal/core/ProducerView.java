@@ -146,6 +146,7 @@ public final class ProducerView extends CoreView {
     void committed(TransactionContents transaction, long now) {
         core.turns.committed(transaction, now);
         core.transforms.committed(transaction, now);
+        core.room.committed(transaction, now);
         core.scheduler.memoryFreed();
         core.changes++;
     }

@@ -157,9 +157,9 @@ final class Scheduler {
                 : throttle.opensAt() > now - LATE_WAKE ? WaitReason.RATE_LIMIT : null;
     }
 
-    /** {@return whether no transform runs, can start, or waits for its next attempt} */
+    /** {@return whether no transform runs, and no untried record can start} */
     boolean isIdle() {
-        return concurrency.isIdle() && round.isEmpty() && retries.size() == 0 && guard.size() == 0;
+        return concurrency.isIdle() && round.isEmpty();
     }
 
     long nextAt() {

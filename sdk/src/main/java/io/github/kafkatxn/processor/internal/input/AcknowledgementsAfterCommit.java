@@ -9,13 +9,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.errors.TimeoutException;
 
-/** Acknowledges records whose outputs are committed, outside of transactions. */
+/**
+ * Accepts records whose outputs or dead letters are committed, outside of transactions. It rejects none, because the
+ * broker would copy them to its own dead-letter queue (KIP-1191).
+ */
 final class AcknowledgementsAfterCommit {
     private final LinkedBlockingQueue<BufferedRecord> unacknowledged = new LinkedBlockingQueue<>();
     private final Runnable request = this::sendWaiting;
@@ -58,7 +60,7 @@ final class AcknowledgementsAfterCommit {
 
     /** Acknowledges the records of all committed transactions together, because a broker may be slow to respond. */
     private void sendWaiting() {
-        send(drain(), ShareCommits::typeOf);
+        send(drain());
     }
 
     private List<BufferedRecord> drain() {
@@ -68,7 +70,7 @@ final class AcknowledgementsAfterCommit {
     }
 
     /** Acknowledges records at once. Only the thread of the lane calls this. */
-    void send(List<BufferedRecord> records, Function<BufferedRecord, AcknowledgeType> types) {
+    void send(List<BufferedRecord> records) {
         if (records.isEmpty()) {
             return;
         }
@@ -85,7 +87,7 @@ final class AcknowledgementsAfterCommit {
             return;
         }
         try {
-            locked.forEach(record -> member.consumer().acknowledge(record.input, types.apply(record)));
+            locked.forEach(record -> member.consumer().acknowledge(record.input, AcknowledgeType.ACCEPT));
             TxnError error = member.sendAcknowledgements(locked).orElse(null);
             if (error != null) {
                 acquired.clusterFailed();

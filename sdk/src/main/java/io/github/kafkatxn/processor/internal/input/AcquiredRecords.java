@@ -61,6 +61,12 @@ final class AcquiredRecords {
      */
     private final List<BufferedRecord> afterDeadLetters = new ArrayList<>();
 
+    /** The dead letters of records that have used their deliveries, until they are acknowledged. */
+    private final List<BufferedRecord> lastDeliveries = new ArrayList<>();
+
+    /** The last record with few deliveries left that has started. */
+    private @Nullable BufferedRecord alone;
+
     private final Deliveries deliveries;
     private final WarningLimiter warnings = new WarningLimiter();
 
@@ -95,6 +101,10 @@ final class AcquiredRecords {
         return List.copyOf(acquired.values());
     }
 
+    private boolean has(@Nullable BufferedRecord record) {
+        return record != null && acquired.get(RecordId.of(record.input)) == record;
+    }
+
     /** {@return false if this member no longer has this delivery of the record} */
     boolean remove(BufferedRecord record) {
         return acquired.remove(RecordId.of(record.input), record);
@@ -106,8 +116,9 @@ final class AcquiredRecords {
     }
 
     /** Buffers new records. Returns those that the workers can process together. */
-    List<BufferedRecord> admit(Iterable<ConsumerRecord<byte[], byte[]>> polled) {
+    List<BufferedRecord> admit(Iterable<ConsumerRecord<byte[], byte[]>> polled) throws InterruptedException {
         List<BufferedRecord> records = new ArrayList<>();
+        List<BufferedRecord> replaced = new ArrayList<>();
         for (ConsumerRecord<byte[], byte[]> record : polled) {
             RecordId id = RecordId.of(record);
             RetrySteps.Step replays = lane.settings.retrySteps.source(record.topic());
@@ -115,16 +126,26 @@ final class AcquiredRecords {
                     new PartitionQueue(id.partition(), null, PartitionRules.SHARED_RECORD),
                     record,
                     replays == null ? null : RetryRecords.read(lane, record, replays));
-            acquired.put(id, buffered);
+            BufferedRecord earlier = acquired.put(id, buffered);
+            if (earlier != null) {
+                replaced.add(earlier);
+            }
             records.add(buffered);
         }
-        shared.tell(core -> records.forEach(record -> core.assigned(record.queue)));
+        if (records.isEmpty()) {
+            return records;
+        }
+        // The core must forget the earlier delivery first. Otherwise one transaction could contain both.
+        drop(replaced);
+        shared.tell(core -> records.forEach(record -> {
+            core.assigned(record.queue);
+            core.idleAt(record.queue, record.input.offset());
+        }));
         if (records.stream().anyMatch(record -> Deliveries.of(record) > 1) && member.hasLostConnection()) {
             clusterFailed();
         }
-        boolean deferred = ledger != null
-                && !records.isEmpty()
-                && ledger.defers(records, member.consumer().polledPartitions());
+        boolean deferred =
+                ledger != null && ledger.defers(records, member.consumer().polledPartitions());
         return deferred ? List.of() : sortByDeliveries(records);
     }
 
@@ -138,6 +159,7 @@ final class AcquiredRecords {
             Treatment treatment = deliveries.treatment(Deliveries.of(record), limit, now);
             if (treatment == Treatment.NO_ATTEMPT) {
                 finishWithoutAttempt(record);
+                lastDeliveries.add(record);
                 hasDeadLetters = true;
             } else if (treatment == Treatment.TOGETHER || !member.canRenew()) {
                 ready.add(record);
@@ -179,16 +201,42 @@ final class AcquiredRecords {
         shared.tell(InputView::acquisitionLost);
     }
 
-    /** Starts the next records that the lane holds back, if no other record is acquired. No transaction may be open. */
+    /**
+     * {@return whether a poll may add records} A crash must not cost them a delivery, and they must not cause a crash
+     * before a last delivery has its dead letter.
+     */
+    boolean allowsMore() {
+        BufferedRecord suspect = alone;
+        return !awaitsDeadLetters()
+                && (suspect == null || !has(suspect) || shared.ask(core -> core.awaitsRetry(suspect)));
+    }
+
+    private boolean awaitsDeadLetters() {
+        lastDeliveries.removeIf(record -> !has(record));
+        return !lastDeliveries.isEmpty();
+    }
+
+    /** {@return whether a crash would cost no finished work, and no record with few deliveries left} */
+    private boolean mayStartAlone() {
+        if (has(alone)) {
+            return false;
+        }
+        List<BufferedRecord> all = all();
+        return all.size() - deliveredOften.size()
+                == shared.ask(core -> all.stream().filter(core::awaitsRetry).count());
+    }
+
+    /** Starts the next records that the lane holds back, if it is their turn. No transaction may be open. */
     void startHeldRecords() {
-        if (acquired.size() != afterDeadLetters.size() + deliveredOften.size()) {
+        if (awaitsDeadLetters()) {
             return;
         }
         if (!afterDeadLetters.isEmpty()) {
             start(List.copyOf(afterDeadLetters));
             afterDeadLetters.clear();
-        } else if (!deliveredOften.isEmpty()) {
+        } else if (!deliveredOften.isEmpty() && mayStartAlone()) {
             BufferedRecord next = deliveredOften.removeFirst();
+            alone = next;
             if (!deliveredOften.isEmpty() && warnings.allows("delivered often", lane.now())) {
                 LogContext.about(
                         next,
@@ -206,14 +254,29 @@ final class AcquiredRecords {
         }
     }
 
+    /** Releases the records that would wait far too long for a worker, so that other members can process them. */
+    void releaseSurplus() throws InterruptedException {
+        long now = lane.now();
+        OptionalInt limit = check.group().deliveryLimit();
+        List<BufferedRecord> surplus = shared.decide(
+                core -> core.takeSurplus(record -> deliveries.mayPassOn(Deliveries.of(record), limit, now), now));
+        if (!surplus.isEmpty()) {
+            LOG.info(
+                    "{}: releasing {} records that it has not started, because the transforms have become slower. The"
+                            + " group delivers them again. The first record is {}",
+                    lane,
+                    surplus.size(),
+                    surplus.get(0));
+            release(surplus);
+        }
+    }
+
     /**
-     * Releases records, so that the group delivers them again. The consumer cannot fetch other records before each
-     * record is acknowledged, even if its lock has expired.
+     * Releases records, so that the group delivers them again. The consumer keeps each record until it is acknowledged,
+     * even if its lock has expired.
      */
     void release(List<BufferedRecord> records) throws InterruptedException {
-        List<BufferedRecord> inFlight = records.stream()
-                .filter(record -> acquired.get(RecordId.of(record.input)) == record)
-                .toList();
+        List<BufferedRecord> inFlight = records.stream().filter(this::has).toList();
         drop(records);
         if (!inFlight.isEmpty()) {
             inFlight.forEach(record -> member.consumer().acknowledge(record.input, AcknowledgeType.RELEASE));

@@ -9,6 +9,8 @@ import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.core.TransactionContents;
 import io.github.kafkatxn.processor.internal.ledger.LaneLedger;
 import io.github.kafkatxn.processor.internal.ledger.LaneLedger.Claims;
+import io.github.kafkatxn.processor.internal.ledger.Remedies;
+import io.github.kafkatxn.processor.internal.ledger.core.Disposal;
 import io.github.kafkatxn.processor.internal.ledger.core.Standing;
 import io.github.kafkatxn.processor.internal.shell.CommittedRecords;
 import io.github.kafkatxn.processor.internal.shell.InputCommits;
@@ -22,7 +24,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
@@ -115,7 +116,7 @@ final class LedgerCommits implements InputCommits {
         Claims claims = open.remove(contents);
         if (claims != null) {
             unconfirmed.keySet().removeIf(record -> shared.isLost(record.queue));
-            Unconfirmed transaction = new Unconfirmed(claims.id, contents.failedRecords(), error.inDoubt());
+            Unconfirmed transaction = new Unconfirmed(claims.id(), contents.failedRecords(), error.inDoubt());
             contents.records().forEach(record -> unconfirmed.put(record, transaction));
             ledger.settle(contents.records());
         }
@@ -134,24 +135,19 @@ final class LedgerCommits implements InputCommits {
             if (shared.isLost(record.queue)) {
                 return;
             }
-            if (standing instanceof Standing.BelowFloor) {
-                belowFloor.add(record);
-            } else if (!(standing instanceof Standing.Committed committed)) {
-                if (own == null) {
-                    toTransform.add(record);
-                } else {
-                    toSendAgain.add(record.queue);
-                    endDoubt(own, Settlement.NOT_COMMITTED);
-                }
-            } else if (own != null && own.claim.equals(committed.claim())) {
-                ownCommits.add(record);
-                if (own.failedRecords.contains(record)) {
-                    ownFailedRecords.add(record);
-                }
-                endDoubt(own, Settlement.COMMITTED);
-            } else {
-                otherCommits.add(record);
-                endDoubt(own, Settlement.NOT_COMMITTED);
+            Disposal disposal = Disposal.of(standing, own == null ? null : own.claim);
+            switch (disposal) {
+                case TRANSFORM -> toTransform.add(record);
+                case SEND_AGAIN -> toSendAgain.add(record.queue);
+                case ACCEPT_AS_OWN -> ownCommits.add(record);
+                case ACCEPT_AS_DUPLICATE -> otherCommits.add(record);
+                case RELEASE -> belowFloor.add(record);
+            }
+            if (disposal == Disposal.ACCEPT_AS_OWN && own != null && own.failedRecords.contains(record)) {
+                ownFailedRecords.add(record);
+            }
+            if (disposal != Disposal.RELEASE) {
+                endDoubt(own, disposal == Disposal.ACCEPT_AS_OWN ? Settlement.COMMITTED : Settlement.NOT_COMMITTED);
             }
         });
         shared.tell(core -> core.settled(toSendAgain));
@@ -162,8 +158,8 @@ final class LedgerCommits implements InputCommits {
         try {
             acquired.finished(ownCommits);
             acquired.finished(otherCommits);
-            acknowledgements.send(ownCommits, ShareCommits::typeOf);
-            acknowledgements.send(otherCommits, record -> AcknowledgeType.ACCEPT);
+            acknowledgements.send(ownCommits);
+            acknowledgements.send(otherCommits);
             acquired.release(belowFloor);
         } catch (KafkaException e) {
             LOG.debug("{}: could not release records that the group has finished", lane, e);
@@ -189,10 +185,11 @@ final class LedgerCommits implements InputCommits {
                     records.get(0),
                     () -> LOG.info(
                             "{}: dropping {} of its records, because the ledger shows that another delivery has finished"
-                                    + " them. The first record is {}",
+                                    + " them. The first record is {}. {}",
                             lane,
                             records.size(),
-                            records.get(0)));
+                            records.get(0),
+                            Remedies.FINISHED_BEFORE));
             lane.notifyListeners(listener -> listener.onRedeliveriesDropped(lane.number, records.size()));
         }
     }

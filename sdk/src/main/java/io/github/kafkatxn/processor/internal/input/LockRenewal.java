@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.KafkaException;
@@ -70,10 +71,12 @@ final class LockRenewal {
      * Renews the locks. The next poll returns the renewed records again. This member has lost the records that it does
      * not return.
      *
+     * @param doubtful records whose locks may have expired. They get a request of their own, because a broker refuses
+     *     all acknowledgements of a partition together
      * @return the failure of the consumer, or null
      */
     @Nullable
-    KafkaException renew() throws InterruptedException {
+    KafkaException renew(Set<BufferedRecord> doubtful) throws InterruptedException {
         long start = lane.now();
         // Brokers that can limit the acquired records can also renew locks.
         BufferedRecord renewed = member.limitsRecords || renewalTested || !member.canRenew() ? null : testRenewal();
@@ -89,12 +92,10 @@ final class LockRenewal {
         List<ConsumerRecord<byte[], byte[]>> arrived = new ArrayList<>();
         KafkaException failure = null;
         try {
-            for (BufferedRecord record : before) {
-                if (record != renewed) {
-                    member.consumer().acknowledge(record.input, AcknowledgeType.RENEW);
-                }
-            }
-            member.sendAcknowledgements(before).ifPresent(this::renewalFailed);
+            sendRenewals(before.stream().filter(doubtful::contains).toList());
+            sendRenewals(before.stream()
+                    .filter(record -> record != renewed && !doubtful.contains(record))
+                    .toList());
             for (ConsumerRecord<byte[], byte[]> record :
                     Polls.records(member.consumer().poll(SHORT_TIMEOUT))) {
                 if (missing.remove(record) == null) {
@@ -113,6 +114,13 @@ final class LockRenewal {
                 .toList());
         acquired.start(acquired.admit(arrived));
         return failure;
+    }
+
+    private void sendRenewals(List<BufferedRecord> records) {
+        if (!records.isEmpty()) {
+            records.forEach(record -> member.consumer().acknowledge(record.input, AcknowledgeType.RENEW));
+            member.sendAcknowledgements(records).ifPresent(this::renewalFailed);
+        }
     }
 
     /**

@@ -113,7 +113,7 @@ final class ShareCommits implements InputCommits {
             throw lockLost();
         }
         for (BufferedRecord record : contents.records()) {
-            member.consumer().acknowledge(record.input, typeOf(record));
+            member.consumer().acknowledge(record.input, AcknowledgeType.ACCEPT);
             acquired.remove(record);
         }
         inTransaction.put(
@@ -233,9 +233,5 @@ final class ShareCommits implements InputCommits {
             takeBack(contents, record -> true);
         }
         return new CommitFact.Settled(CommitOutcome.UNKNOWN);
-    }
-
-    static AcknowledgeType typeOf(BufferedRecord record) {
-        return record.result().hasFailed() ? AcknowledgeType.REJECT : AcknowledgeType.ACCEPT;
     }
 }

@@ -22,7 +22,9 @@ import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.share.ShareGroupMetadata;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -36,13 +38,16 @@ import org.slf4j.Logger;
 /**
  * Polls as a member of a share group, and replaces a consumer that has failed.
  *
- * <p>The consumer must acknowledge all acquired records before it can fetch others. While transforms run, the thread of
- * the lane therefore only renews locks, and serves the commit threads.
+ * <p>While the lane has records, its thread renews their locks, and serves the commit threads. It polls for further
+ * records only if slow or failed ones leave workers idle.
  */
 public final class ShareInput implements Input {
 
     private static final Logger LOG = ProcessorLog.LOGGER;
     private static final Duration POLL = Duration.ofMillis(100);
+
+    /** A commit thread may wait for the thread of the lane, and a failed transform does not wake it. */
+    private static final Duration SHORT_POLL = Duration.ofMillis(20);
 
     private interface ConsumerCall {
         void run() throws InterruptedException;
@@ -60,6 +65,11 @@ public final class ShareInput implements Input {
     private final WarningLimiter warnings = new WarningLimiter();
     private boolean failing;
     private long lastFetch;
+    private final Duration fetchWait;
+    private boolean hasCheckedGuard;
+
+    /** The last poll has returned nothing, so the consumer fetches in the background until it acquires records. */
+    private boolean fetchIsOpen;
 
     private final LaneContext lane;
     private final SharedCore.ForInput shared;
@@ -93,6 +103,8 @@ public final class ShareInput implements Input {
         }
         this.group = new ShareGroupRefresh(lane, cluster, check);
         this.lastFetch = lane.now();
+        this.fetchWait = Duration.ofMillis(
+                Timeouts.millis(lane.settings.consumerProperties, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG));
     }
 
     @Override
@@ -117,7 +129,7 @@ public final class ShareInput implements Input {
 
     private void fetchOrServe() throws InterruptedException {
         if (!canPoll()) {
-            serve(POLL);
+            continueWithRecords();
             return;
         }
         if (shared.ask(InputView::isPaused)) {
@@ -135,10 +147,52 @@ public final class ShareInput implements Input {
                 member.closeConsumer();
                 open();
             }
-            member.consumer().limitAcquisition(shared.decide(core -> core.acquisitionSize(lane.now())));
-            member.mayHaveUnpolledRecords = true;
-            fetch(POLL);
+            fetch(shared.decide(core -> core.acquisitionSize(lane.now())), POLL);
+            checkGuard();
         });
+    }
+
+    private void continueWithRecords() throws InterruptedException {
+        serve(!canPollBeside() ? POLL : fetchIsOpen ? Duration.ZERO : SHORT_POLL);
+        if (acquired.isEmpty()) {
+            return;
+        }
+        reportingFailures(() -> {
+            if (member.limitsRecords) {
+                acquired.releaseSurplus();
+            }
+            if (!canPollBeside()) {
+                return;
+            }
+            int room = acquired.allowsMore()
+                    ? shared.decide(core -> core.isPaused() ? 0 : core.acquisitionRoom(lane.now()))
+                    : 0;
+            // Waiting acknowledgements come first, because they can move the broker's window. But no renewal would
+            // reach the records of an open fetch before a poll has returned them.
+            if (fetchIsOpen || (room > 0 && requests.isEmpty())) {
+                fetch(room, SHORT_POLL);
+            }
+        });
+    }
+
+    /** A renewal waits for the response to an open fetch. */
+    private boolean canPollBeside() {
+        return !member.hasLeft && member.canPollBeside() && fetchWait.toNanos() <= locks.renewalNanos();
+    }
+
+    private void checkGuard() {
+        if (!hasCheckedGuard
+                && lane.number == 0
+                && lane.settings.maxDeadLettersInARow != Integer.MAX_VALUE
+                && !canPollBeside()) {
+            LOG.warn(
+                    "{}: the lanes cannot acquire records while others wait. With maxDeadLettersInARow, a run of bad"
+                            + " records can therefore block a lane for a long time. Use kafka-clients 4.4 and brokers"
+                            + " 4.2 or later, and keep fetch.max.wait.ms below a third of the lock duration. Or throw a"
+                            + " RejectedRecordException for records that are certainly bad",
+                    lane);
+        }
+        hasCheckedGuard = true;
     }
 
     /** If a transaction contains all records, the thread that commits it may still send requests. */
@@ -146,24 +200,37 @@ public final class ShareInput implements Input {
         return acquired.isEmpty() && requests.isEmpty();
     }
 
+    private void fetch(int records, Duration timeout) throws InterruptedException {
+        member.consumer().limitAcquisition(records);
+        member.mayHaveUnpolledRecords = true;
+        fetch(timeout);
+    }
+
     private void fetch(Duration timeout) throws InterruptedException {
         long start = lane.now();
         boolean idle = shared.ask(InputView::isEmpty);
-        ConsumerRecords<byte[], byte[]> polled = member.consumer().poll(timeout);
+        List<BufferedRecord> held = acquired.all();
+        ConsumerRecords<byte[], byte[]> polled =
+                held.isEmpty() ? member.consumer().poll(timeout) : member.pollBeside(timeout);
+        fetchIsOpen = polled.isEmpty();
         if (failing && idle && member.hasJoined()) {
             failing = false;
             backoff.succeeded();
         }
         List<BufferedRecord> records = acquired.admit(Polls.records(polled));
-        locks.lockedSince = start;
+        if (held.isEmpty()) {
+            locks.lockedSince = start;
+        }
         member.updateLockDuration();
         // The consumer sometimes acquires records in advance, right after the previous poll.
         // A renewal shows whether their locks have expired since then.
         if (member.limitsRecords
                 && member.canRenew()
-                && !acquired.isEmpty()
+                && !polled.isEmpty()
                 && start - lastFetch > locks.renewalNanos()) {
-            renewLocks();
+            Set<BufferedRecord> arrived = new HashSet<>(acquired.all());
+            held.forEach(arrived::remove);
+            renewLocks(arrived);
         }
         lastFetch = start;
         acquired.start(records);
@@ -183,8 +250,7 @@ public final class ShareInput implements Input {
         if (!member.mayHaveUnpolledRecords || !stopAcquiring()) {
             return false;
         }
-        Duration response = POLL.plusMillis(
-                Timeouts.millis(lane.settings.consumerProperties, ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG));
+        Duration response = POLL.plus(fetchWait);
         Duration timeout = Collections.min(List.of(response, lane.stop.timeFor(Wait.LAST_FETCH)));
         reportingFailures(() -> fetch(timeout));
         member.mayHaveUnpolledRecords = !acquired.isEmpty();
@@ -233,7 +299,7 @@ public final class ShareInput implements Input {
     @Override
     public void serve(Duration timeout) throws InterruptedException {
         if (locks.isDue()) {
-            renewLocks();
+            renewLocks(Set.of());
         }
         if (!hasPendingAcknowledgements.getAsBoolean()) {
             acquired.startHeldRecords();
@@ -241,8 +307,8 @@ public final class ShareInput implements Input {
         requests.serve(timeout);
     }
 
-    private void renewLocks() throws InterruptedException {
-        KafkaException failure = locks.renew();
+    private void renewLocks(Set<BufferedRecord> doubtful) throws InterruptedException {
+        KafkaException failure = locks.renew(doubtful);
         if (failure != null) {
             // The consumer throws a fatal error only once, and returns no records afterwards.
             pollFailed(failure);

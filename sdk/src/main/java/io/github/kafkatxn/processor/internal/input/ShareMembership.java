@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.internal.client.HeldBatches;
 import io.github.kafkatxn.internal.config.Timeouts;
 import io.github.kafkatxn.processor.internal.cluster.ClusterCheck;
 import io.github.kafkatxn.processor.internal.core.AcquisitionSize;
@@ -13,6 +14,7 @@ import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.internal.ErrorBuilder;
 import io.github.kafkatxn.share.TransactionalShareConsumer;
+import io.github.kafkatxn.share.internal.ShareConsumerAccess;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -22,6 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.WakeupException;
@@ -56,6 +59,8 @@ final class ShareMembership {
 
     /** Completes with true when {@code commitSync} ends, or with false when a stop must end that call. */
     private volatile CompletableFuture<Boolean> acknowledgementWait = CompletableFuture.completedFuture(true);
+
+    private @Nullable HeldBatches<byte[], byte[]> heldBatches;
 
     private final long requestTimeoutNanos;
     private boolean canResize = true;
@@ -103,6 +108,7 @@ final class ShareMembership {
         lane.clientCreated(String.valueOf(properties.get(ConsumerConfig.CLIENT_ID_CONFIG)), opened::metrics);
         opened.subscribe(lane.settings.inputs.subscription());
         consumer = opened;
+        heldBatches = ShareConsumerAccess.heldBatches(opened);
         hasLeft = false;
         mayHaveUnpolledRecords = false;
         closedConnections = 0;
@@ -110,6 +116,16 @@ final class ShareMembership {
 
     boolean canRenew() {
         return (limitsRecords || brokersCanRenew) && check.group().allowsRenewals();
+    }
+
+    /** {@return whether the consumer and its brokers can acquire a few records beside those that the member has} */
+    boolean canPollBeside() {
+        return heldBatches != null && heldBatches.canHide() && canResize && limitsRecords && canRenew();
+    }
+
+    /** Polls although the consumer has records without an acknowledgement. Returns only new deliveries. */
+    ConsumerRecords<byte[], byte[]> pollBeside(Duration timeout) {
+        return Objects.requireNonNull(heldBatches).pollBeside(() -> consumer().poll(timeout));
     }
 
     /**

@@ -95,6 +95,13 @@ public final class Deliveries {
         return left % 2 == 0 ? Treatment.ALONE_FORWARDS : Treatment.ALONE_BACKWARDS;
     }
 
+    /**
+     * {@return whether a lane may pass on a record that it has not tried} The next delivery must be an ordinary one.
+     */
+    public boolean mayPassOn(int deliveries, OptionalInt limit, long now) {
+        return deliveries == 1 && treatment(2, limit, now) == Treatment.TOGETHER;
+    }
+
     /** Keeps the outputs of a record that the member has lost. Forgets the oldest ones if they need much memory. */
     public void keep(BufferedRecord record, Result result) {
         Kept entry = new Kept(record.input, result, (long) record.size + result.bytes());
