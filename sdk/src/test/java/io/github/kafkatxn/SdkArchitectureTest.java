@@ -50,6 +50,8 @@ class SdkArchitectureTest {
             .definedBy(ROOT + "producer..")
             .layer("deadletter")
             .definedBy(ROOT + "deadletter..")
+            .layer("loop")
+            .definedBy(ROOT + "loop")
             .layer("processor")
             .definedBy(ROOT + "processor..")
             .layer("metrics")
@@ -63,22 +65,25 @@ class SdkArchitectureTest {
                     "share requests",
                     "producer",
                     "deadletter",
+                    "loop",
                     "processor",
                     "metrics")
             .whereLayer("tracing")
             .mayOnlyBeAccessedByLayers("producer", "processor")
             .whereLayer("wire")
-            .mayOnlyBeAccessedByLayers("share requests", "producer", "deadletter", "processor", "metrics")
+            .mayOnlyBeAccessedByLayers("share requests", "producer", "deadletter", "loop", "processor", "metrics")
             .whereLayer("share")
-            .mayOnlyBeAccessedByLayers("share requests", "producer", "processor", "metrics")
+            .mayOnlyBeAccessedByLayers("share requests", "producer", "loop", "processor", "metrics")
             .whereLayer("share requests")
-            .mayOnlyBeAccessedByLayers("share", "producer", "processor")
+            .mayOnlyBeAccessedByLayers("share", "producer", "loop", "processor")
             .whereLayer("producer")
-            .mayOnlyBeAccessedByLayers("deadletter", "processor", "metrics")
+            .mayOnlyBeAccessedByLayers("deadletter", "loop", "processor", "metrics")
             .whereLayer("deadletter")
             .mayOnlyBeAccessedByLayers("processor")
             .whereLayer("processor")
             .mayOnlyBeAccessedByLayers("metrics")
+            .whereLayer("loop")
+            .mayNotBeAccessedByAnyLayer()
             .whereLayer("metrics")
             .mayNotBeAccessedByAnyLayer()
             .ensureAllClassesAreContainedInArchitecture();

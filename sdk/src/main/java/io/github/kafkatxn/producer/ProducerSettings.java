@@ -312,6 +312,21 @@ public final class ProducerSettings {
         }
 
         /**
+         * Sets one property of Kafka's producer, unless this builder has it already. The defaults of this library do
+         * not count as set.
+         *
+         * @param name as for {@link #property}
+         * @param value its value
+         * @return this
+         */
+        public Builder propertyIfAbsent(String name, Object value) {
+            boolean isSet = name.equals(ProducerConfig.TRANSACTIONAL_ID_CONFIG)
+                    ? transactionalId != null
+                    : properties.containsKey(name);
+            return isSet ? this : property(name, value);
+        }
+
+        /**
          * Sets several properties of Kafka's producer.
          *
          * @param values names and values, as in {@link ProducerConfig}

@@ -1,6 +1,6 @@
 package io.github.kafkatxn.processor.internal.cluster;
 
-import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.topic.OffsetsByTopicId;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import java.time.Duration;
 import java.util.Collection;
@@ -11,16 +11,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.kafka.clients.consumer.CloseOptions;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Recognises that an input topic was deleted and created again. Its old offsets then point to records of the new topic
@@ -33,7 +26,6 @@ public final class RecreatedTopicDetector {
     private static final Duration PROPAGATION = Duration.ofSeconds(2);
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
-    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
     /** The id with which this lane has last committed offsets of each topic. */
     private final Map<String, Uuid> committed = new ConcurrentHashMap<>();
@@ -41,7 +33,7 @@ public final class RecreatedTopicDetector {
     /** The same for each partition. */
     private final Map<TopicPartition, Uuid> committedPartitions = new ConcurrentHashMap<>();
 
-    private volatile @Nullable KafkaConsumer<?, ?> waiting;
+    private final OffsetsByTopicId offsetsByTopicId;
     private final Set<String> suspects = ConcurrentHashMap.newKeySet();
 
     private final LaneContext lane;
@@ -50,6 +42,7 @@ public final class RecreatedTopicDetector {
     public RecreatedTopicDetector(LaneContext lane, AdminQueries cluster) {
         this.lane = lane;
         this.cluster = cluster;
+        this.offsetsByTopicId = new OffsetsByTopicId(lane.settings.consumerProperties);
         cluster.sweep().onForget(topic -> {
             committed.remove(topic);
             committedPartitions.keySet().removeIf(partition -> partition.topic().equals(topic));
@@ -128,8 +121,7 @@ public final class RecreatedTopicDetector {
     }
 
     /**
-     * Replaces the offsets that may belong to a deleted topic. A broker keeps such an offset if its commit overlaps the
-     * deletion, and omits it only from the response to a request with topic ids.
+     * Replaces the offsets that may belong to a deleted topic.
      *
      * @param offsets the offsets of the group, fetched by topic name; null for a partition without one
      * @param ids the current topic ids
@@ -142,47 +134,14 @@ public final class RecreatedTopicDetector {
         Map<TopicPartition, OffsetAndMetadata> current = new HashMap<>(offsets);
         if (!doubtful.isEmpty()) {
             current.keySet().removeAll(doubtful);
-            current.putAll(offsetsByTopicId(doubtful));
+            current.putAll(offsetsByTopicId.fetch(doubtful));
         }
         return current;
     }
 
-    /** Only a consumer with {@code group.protocol=consumer} sends topic ids. It does not join the group here. */
-    private Map<TopicPartition, OffsetAndMetadata> offsetsByTopicId(Set<TopicPartition> partitions) {
-        Map<String, Object> properties = Bootstrap.connectionProperties(lane.settings.consumerProperties);
-        properties.remove(ConsumerConfig.CLIENT_ID_CONFIG);
-        properties.put(ConsumerConfig.GROUP_ID_CONFIG, lane.settings.groupId);
-        properties.put(ConsumerConfig.GROUP_PROTOCOL_CONFIG, "consumer");
-        properties.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
-        properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
-        var consumer = Bootstrap.create(
-                properties,
-                () -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
-        waiting = consumer;
-        try {
-            consumer.assign(partitions);
-            for (String topic :
-                    partitions.stream().map(TopicPartition::topic).distinct().toList()) {
-                PartitionInfo available = consumer.partitionsFor(topic, CALL_TIMEOUT).stream()
-                        .filter(info -> info.leader() != null && !info.leader().isEmpty())
-                        .findFirst()
-                        .orElseThrow(() -> new TimeoutException("no partition of " + topic + " has a leader"));
-                // Only after this call does the consumer know the topic id.
-                consumer.beginningOffsets(Set.of(new TopicPartition(topic, available.partition())), CALL_TIMEOUT);
-            }
-            return consumer.committed(partitions, CALL_TIMEOUT);
-        } finally {
-            waiting = null;
-            consumer.close(CloseOptions.timeout(Duration.ZERO));
-        }
-    }
-
     /** Ends a wait of {@link #withoutOldOffsets} with a {@code WakeupException}. */
     public void wakeup() {
-        KafkaConsumer<?, ?> consumer = waiting;
-        if (consumer != null) {
-            consumer.wakeup();
-        }
+        offsetsByTopicId.wakeup();
     }
 
     /** {@return whether two ids are of different topics; a cluster without topic ids reports zero} */

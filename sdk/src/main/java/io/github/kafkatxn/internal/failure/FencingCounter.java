@@ -1,12 +1,12 @@
-package io.github.kafkatxn.processor.internal.core;
+package io.github.kafkatxn.internal.failure;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Counts how often another client takes over one id of this lane. That happens once after a restart or a pause. If two
- * running instances use the same id, it happens again and again. Not thread-safe.
+ * Counts how often another client takes over one id of a lane or a loop. That happens once after a restart or a pause.
+ * If two running instances use the same id, it happens again and again. Not thread-safe.
  *
  * <p>Each id needs its own counter. The instance that reaches the limit does not take the id back, so the other one
  * keeps it and does not reach the limit.
@@ -21,8 +21,8 @@ public final class FencingCounter {
     /**
      * Creates a counter.
      *
-     * @param lane number of the lane. The limit grows by one with each lane. With equal limits, one instance could stop
-     *     because of one lane, and the other instance at the same time because of another lane
+     * @param lane number of the lane, or 0 for a loop. The limit grows by one with each lane. With equal limits, one
+     *     instance could stop because of one lane, and the other instance at the same time because of another lane
      */
     public FencingCounter(int lane) {
         this.max = MAX + lane;

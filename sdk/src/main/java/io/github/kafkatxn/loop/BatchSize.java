@@ -1,0 +1,74 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.client.ClientVersion;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionalProducer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.apache.kafka.clients.producer.ProducerConfig;
+
+/**
+ * Chooses {@code batch.size}, unless the application has set it. A backlog needs large batches. But the producer
+ * reserves a whole batch for each partition, and sends the records one by one if its buffer is too small for that.
+ */
+final class BatchSize {
+    private static final int LARGEST = 256 << 10;
+    private static final int SMALLEST = 16 << 10;
+
+    /** Kafka's default for {@code buffer.memory}. */
+    private static final int BUFFER = 32 << 20;
+
+    private final ProducerSettings given;
+    private final Set<String> topics = new HashSet<>();
+    private final List<String> uncounted = new ArrayList<>();
+    private int partitions;
+    private ProducerSettings settings;
+
+    BatchSize(ProducerSettings given) {
+        this.given = given;
+        this.settings = choose();
+    }
+
+    ProducerSettings settings() {
+        return settings;
+    }
+
+    void sendsTo(String topic) {
+        if (topics.add(topic)) {
+            uncounted.add(topic);
+        }
+    }
+
+    /** A transaction with these topics has failed, so they may not exist. */
+    void forgetUncounted() {
+        uncounted.forEach(topics::remove);
+        uncounted.clear();
+    }
+
+    /** {@return whether new output topics need a producer with smaller batches} The producer knows their metadata. */
+    boolean shrinks(TransactionalProducer<?, ?> producer) {
+        if (uncounted.isEmpty()) {
+            return false;
+        }
+        uncounted.forEach(topic -> partitions += producer.partitionsFor(topic).fold(List::size, error -> 0));
+        uncounted.clear();
+        Object before = settings.properties().get(ProducerConfig.BATCH_SIZE_CONFIG);
+        settings = choose();
+        return !Objects.equals(before, settings.properties().get(ProducerConfig.BATCH_SIZE_CONFIG));
+    }
+
+    private ProducerSettings choose() {
+        ProducerSettings.Builder chosen = given.toBuilder().propertyIfAbsent(ProducerConfig.SEND_BUFFER_CONFIG, -1);
+        // The application's limits may have no room for larger batches.
+        if (!given.properties().containsKey(ProducerConfig.BUFFER_MEMORY_CONFIG)
+                && !given.properties().containsKey(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)) {
+            int largest = ClientVersion.splitsFullBatches() ? LARGEST : LARGEST / 2;
+            int fitting = Integer.highestOneBit(BUFFER / 2 / Math.max(1, partitions));
+            chosen.propertyIfAbsent(ProducerConfig.BATCH_SIZE_CONFIG, Math.max(SMALLEST, Math.min(largest, fitting)));
+        }
+        return chosen.build();
+    }
+}

@@ -1,0 +1,164 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.client.ClientVersion;
+import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionalProducer;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.serialization.Deserializer;
+
+/**
+ * Collects the settings of a {@link TransactionalLoop}. Not thread-safe.
+ *
+ * <p>The consumer has the producer's properties for brokers, security and serdes. Set others with
+ * {@link #consumerProperty}.
+ *
+ * @param <K> key type of the outputs
+ * @param <V> value type of the outputs
+ */
+public final class LoopBuilder<K, V> {
+    private final ProducerSettings settings;
+    private final Function<ProducerSettings, TransactionalProducer<K, V>> producers;
+    private final Map<String, Object> properties = new HashMap<>();
+    private boolean configuresGroup;
+
+    LoopBuilder(ProducerSettings settings, Function<ProducerSettings, TransactionalProducer<K, V>> producers) {
+        this.settings = settings;
+        this.producers = producers;
+    }
+
+    /**
+     * Sets one property of Kafka's consumer. In a consumer group, {@code auto.offset.reset} defaults to
+     * {@code earliest}. With another value, the loop commits the start offset of a partition before it reads records.
+     *
+     * @param name as in {@code ConsumerConfig}
+     * @param value its value
+     * @return this
+     */
+    public LoopBuilder<K, V> consumerProperty(String name, Object value) {
+        Objects.requireNonNull(name, "name of a property");
+        properties.put(name, Objects.requireNonNull(value, () -> "value of the property " + name));
+        return this;
+    }
+
+    /**
+     * Sets several properties of Kafka's consumer.
+     *
+     * @param values names and values, as for {@link #consumerProperty}
+     * @return this
+     */
+    public LoopBuilder<K, V> consumerProperties(Map<String, ?> values) {
+        values.forEach(this::consumerProperty);
+        return this;
+    }
+
+    /**
+     * Makes the loop correct the unsafe defaults of a share group before it polls: {@code share.auto.offset.reset}
+     * becomes {@code earliest} instead of {@code latest}, and {@code share.isolation.level} becomes
+     * {@code read_committed}. That needs the ACL AlterConfigs for the group. Without this call, the loop only warns.
+     *
+     * @return this
+     */
+    public LoopBuilder<K, V> configureGroup() {
+        configuresGroup = true;
+        return this;
+    }
+
+    /**
+     * Creates a loop that reads a consumer group. It connects in its first call.
+     *
+     * @param groupId the id of the group
+     * @param topics the input topics
+     * @param keyDeserializer makes a new deserializer. The loop configures it with the consumer properties, and closes
+     *     it
+     * @param valueDeserializer as for the keys
+     * @param <I> key type of the input
+     * @param <J> value type of the input
+     * @return the loop; the caller closes it
+     * @throws IllegalArgumentException names a property that is invalid or would break the guarantee, such as
+     *     {@code enable.auto.commit=true} or {@code isolation.level=read_uncommitted}
+     */
+    public <I, J> TransactionalLoop<I, J, LoopOutputs<K, V>> consume(
+            String groupId,
+            Collection<String> topics,
+            Supplier<? extends Deserializer<I>> keyDeserializer,
+            Supplier<? extends Deserializer<J>> valueDeserializer) {
+        if (configuresGroup) {
+            throw new IllegalArgumentException("configureGroup() is only for consumeShareGroup(...)");
+        }
+        Objects.requireNonNull(keyDeserializer, "keyDeserializer");
+        Objects.requireNonNull(valueDeserializer, "valueDeserializer");
+        LoopConsumerSettings input = LoopConsumerSettings.of(settings, properties, groupId, topics, false);
+        Supplier<Consumer<I, J>> consumers = () -> input.create(() -> new KafkaConsumer<>(
+                input.properties(),
+                configured(keyDeserializer, input, true),
+                configured(valueDeserializer, input, false)));
+        Wakeup wakeup = new Wakeup();
+        LoopProducer<K, V> producer = new LoopProducer<>(settings, producers, wakeup);
+        ClusterAdmin admin = admin(input, wakeup);
+        return new TransactionalLoop<>(
+                producer,
+                new GroupSource<>(input, consumers, producer, admin, wakeup),
+                admin,
+                wakeup,
+                new TransactionSize(Integer.MAX_VALUE));
+    }
+
+    /**
+     * Creates a loop that reads a share group, and sends its acknowledgements in the transactions (KIP-1289). It
+     * connects in its first call. On brokers without that KIP, which is a draft, this call returns {@code STOP} and
+     * acquires no record.
+     *
+     * <p>After an abort, the loop repeats the records without another delivery while it holds their locks. <strong>The
+     * broker drops a record after its last delivery</strong>, so handle a record that always fails in your code.
+     *
+     * @param groupId the id of the group
+     * @param topics the input topics
+     * @param keyDeserializer makes a new deserializer. The loop configures it with the consumer properties, and closes
+     *     it
+     * @param valueDeserializer as for the keys
+     * @param <I> key type of the input
+     * @param <J> value type of the input
+     * @return the loop; the caller closes it
+     * @throws IllegalArgumentException names a property that is invalid or would break the guarantee
+     * @throws org.apache.kafka.common.errors.UnsupportedVersionException if kafka-clients is older than 4.2.0
+     */
+    public <I, J> TransactionalLoop<I, J, ShareOutputs<K, V>> consumeShareGroup(
+            String groupId,
+            Collection<String> topics,
+            Supplier<? extends Deserializer<I>> keyDeserializer,
+            Supplier<? extends Deserializer<J>> valueDeserializer) {
+        ClientVersion.checkForShareGroups();
+        LoopConsumerSettings input = LoopConsumerSettings.of(settings, properties, groupId, topics, true);
+        Wakeup wakeup = new Wakeup();
+        LoopProducer<K, V> producer = new LoopProducer<>(settings, producers, wakeup);
+        ClusterAdmin admin = admin(input, wakeup);
+        Source<I, J, ShareOutputs<K, V>> source = new ShareSource<>(
+                new ShareStart(input, admin, configuresGroup),
+                configured(keyDeserializer, input, true),
+                configured(valueDeserializer, input, false),
+                producer,
+                wakeup);
+        // A poll that outlasts its locks costs each record a delivery, so the loop begins with one record.
+        return new TransactionalLoop<>(producer, source, admin, wakeup, new TransactionSize(1));
+    }
+
+    private static ClusterAdmin admin(LoopConsumerSettings input, Wakeup wakeup) {
+        return ClusterAdmin.lasting(Bootstrap.connectionProperties(input.properties()), waited -> wakeup.isSet());
+    }
+
+    private static <T> Deserializer<T> configured(
+            Supplier<? extends Deserializer<T>> factory, LoopConsumerSettings input, boolean isKey) {
+        Deserializer<T> deserializer = factory.get();
+        deserializer.configure(new HashMap<>(input.properties()), isKey);
+        return deserializer;
+    }
+}

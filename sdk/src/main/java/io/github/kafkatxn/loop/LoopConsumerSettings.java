@@ -1,0 +1,108 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.config.ClientCreationException;
+import io.github.kafkatxn.internal.config.ConfigVariables;
+import io.github.kafkatxn.internal.config.ConsumerRules;
+import io.github.kafkatxn.internal.config.PropertyChecks;
+import io.github.kafkatxn.loop.Source.TimeLimit;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+
+/** The checked settings of the consumer of a loop. */
+record LoopConsumerSettings(
+        String groupId,
+        List<String> topics,
+        Map<String, Object> properties,
+        boolean resetsToEarliest,
+        int maxPollRecords,
+        TimeLimit pollInterval) {
+
+    /** @throws IllegalArgumentException names the setting that is invalid, or would break the guarantee */
+    static LoopConsumerSettings of(
+            ProducerSettings producer,
+            Map<String, Object> given,
+            String groupId,
+            Collection<String> topics,
+            boolean shareGroup) {
+        require(!Objects.requireNonNull(groupId, "groupId").isBlank(), "the group id must not be empty");
+        require(!topics.isEmpty(), "a loop needs at least one input topic");
+        topics.forEach(topic -> PropertyChecks.checkTopicName("the input topic", topic));
+
+        Map<String, Object> all = Bootstrap.connectionProperties(producer.properties());
+        // The producer's values of these suit transactions, not fetches.
+        all.remove(ConsumerConfig.RETRY_BACKOFF_MS_CONFIG);
+        all.remove(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG);
+        all.putAll(given);
+        all = new HashMap<>(ConfigVariables.resolve(all));
+        String group = groupId.trim();
+        Object other = all.put(ConsumerConfig.GROUP_ID_CONFIG, group);
+        require(
+                other == null || other.toString().trim().equals(group),
+                "group.id=" + other + " differs from the loop's group id " + group + ". Remove the property");
+        for (String name : List.of("key.deserializer", "value.deserializer")) {
+            require(!all.containsKey(name), name + " cannot be set: pass the deserializers to the builder");
+        }
+        ConsumerRules rules = new ConsumerRules("loop", 1);
+        if (shareGroup) {
+            rules.applyToShareGroup(all);
+            // Otherwise the consumer can acquire more records than the loop asks for.
+            all.put(ConsumerConfig.SHARE_ACQUIRE_MODE_CONFIG, "record_limit");
+        } else {
+            rules.applyToConsumerGroup(all);
+            all.putIfAbsent(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+        }
+        PropertyChecks.checkServers(all);
+        PropertyChecks.checkConnections(all);
+        PropertyChecks.warnOfMisspeltNames(all);
+        Map<String, Object> parsed = parse(all);
+        String interval = ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG;
+        return new LoopConsumerSettings(
+                group,
+                topics.stream().distinct().toList(),
+                Map.copyOf(all),
+                "earliest".equals(parsed.get(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG)),
+                (Integer) Objects.requireNonNull(parsed.get(ConsumerConfig.MAX_POLL_RECORDS_CONFIG)),
+                new TimeLimit(interval, Duration.ofMillis((Integer) Objects.requireNonNull(parsed.get(interval)))));
+    }
+
+    /** Creates a consumer. Throws a {@link TxnException} that says whether a later attempt can succeed. */
+    <T> T create(Supplier<T> constructor) {
+        try {
+            return Bootstrap.create(properties, constructor);
+        } catch (RuntimeException e) {
+            throw new TxnException(ErrorClassifier.classify(
+                    Operation.INIT, ClientCreationException.from("consumer", e), Condition.NEW));
+        }
+    }
+
+    private static Map<String, Object> parse(Map<String, Object> properties) {
+        Map<String, Object> complete = new HashMap<>(properties);
+        complete.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
+        complete.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
+        try {
+            return ConsumerConfig.configDef().parse(complete);
+        } catch (ConfigException e) {
+            throw new IllegalArgumentException("invalid consumer property: " + e.getMessage(), e);
+        }
+    }
+
+    private static void require(boolean condition, String message) {
+        if (!condition) {
+            throw new IllegalArgumentException(message);
+        }
+    }
+}

@@ -1,0 +1,117 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.admin.Features;
+import io.github.kafkatxn.internal.admin.ShareGroupCorrection;
+import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnException;
+import io.github.kafkatxn.share.TransactionalShareConsumer;
+import io.github.kafkatxn.share.internal.ShareCapability;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Creates the share consumers of a loop. It checks the brokers first, because each poll uses up deliveries. */
+final class ShareStart implements Supplier<TransactionalShareConsumer<byte[], byte[]>> {
+    private static final Logger LOG = LoggerFactory.getLogger(TransactionalLoop.class);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+
+    private final LoopConsumerSettings settings;
+    private final ClusterAdmin admin;
+    private final boolean configuresGroup;
+    private boolean checked;
+
+    ShareStart(LoopConsumerSettings settings, ClusterAdmin admin, boolean configuresGroup) {
+        this.settings = settings;
+        this.admin = admin;
+        this.configuresGroup = configuresGroup;
+    }
+
+    @Override
+    public TransactionalShareConsumer<byte[], byte[]> get() {
+        if (!checked) {
+            requireTransactionalAcknowledgements();
+            new InputTopicIds(admin, settings.topics()).refresh();
+            if (configuresGroup) {
+                configureGroup();
+            } else {
+                warnOfUnsafeSettings();
+            }
+            checked = true;
+        }
+        TransactionalShareConsumer<byte[], byte[]> consumer = settings.create(() -> TransactionalShareConsumer.create(
+                settings.properties(), new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+        try {
+            // This call fails if kafka-clients has unknown internals.
+            consumer.shareGroupMetadata().orElseThrow();
+            consumer.subscribe(settings.topics());
+            return consumer;
+        } catch (RuntimeException e) {
+            consumer.close(Duration.ZERO);
+            throw e;
+        }
+    }
+
+    private void requireTransactionalAcknowledgements() {
+        Features features = admin.features(Deadline.in(CALL_TIMEOUT)).get();
+        int transactions = features.level("transaction.version");
+        String missing = ShareCapability.missing(features.levels().keySet())
+                .orElse(transactions < 2 ? "transaction.version 2 (it is " + transactions + ")" : null);
+        if (missing != null) {
+            throw new TxnException(LoopErrors.stop(
+                    Operation.SEND_SHARE_ACKNOWLEDGEMENTS,
+                    new UnsupportedVersionException("the cluster cannot include share acknowledgements in a"
+                            + " transaction (KIP-1289), because it does not have " + missing),
+                    "use a ShareProcessor with a ledger (ledgerTopicPrefix), which is exactly-once on released"
+                            + " brokers."));
+        }
+    }
+
+    private void configureGroup() {
+        try {
+            Map<String, String> changed = ShareGroupCorrection.apply(
+                    admin, settings.groupId(), ShareStart::corrections, Deadline.in(CALL_TIMEOUT));
+            if (!changed.isEmpty()) {
+                LOG.info("Changed settings of the share group {} to {}", settings.groupId(), changed);
+            }
+        } catch (KafkaException e) {
+            throw e.getCause() instanceof RetriableException temporary
+                    ? temporary
+                    : new TxnException(LoopErrors.stop(
+                            Operation.POLL, e, "remove this cause, or configure the group with kafka-configs.sh."));
+        }
+    }
+
+    private void warnOfUnsafeSettings() {
+        String group = settings.groupId();
+        Answer<Map<String, String>> config = admin.groups().config(group, Deadline.in(CALL_TIMEOUT));
+        config.failure()
+                .ifPresent(failure -> LOG.warn(
+                        "Cannot read the configuration of the share group {}, so the loop does not check its settings"
+                                + " (see the guide share-groups.md): {}",
+                        group,
+                        failure.getMessage()));
+        config.value()
+                .ifPresent(values -> corrections(values)
+                        .forEach(correction -> LOG.warn(
+                                "{}: call configureGroup() of the loop's builder",
+                                correction.describe(group, values))));
+    }
+
+    private static List<ShareGroupCorrection> corrections(Map<String, String> values) {
+        return Stream.concat(
+                        ShareGroupCorrection.ofReset(values).stream(),
+                        ShareGroupCorrection.ofIsolation(values).stream())
+                .toList();
+    }
+}
