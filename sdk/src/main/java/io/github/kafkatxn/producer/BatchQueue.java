@@ -38,7 +38,7 @@ final class BatchQueue {
     /** Batches whose last attempt has failed, and the other batches for their topics. */
     private final Deque<PendingBatch> failed = new ArrayDeque<>();
 
-    /** Topics of batches that were not delivered in time. */
+    /** Topics whose records were not delivered in time. */
     private final Set<String> slowTopics = new HashSet<>();
 
     /** The threads whose last batch was a failed one. */
@@ -100,15 +100,20 @@ final class BatchQueue {
     }
 
     /**
-     * Marks the topics of a batch, because its records were not delivered in time. Producers take turns between batches
-     * for these topics and others, and at most half of the producers send them at the same time. So batches for an
-     * unavailable partition or a missing topic do not keep all producers busy.
+     * Marks the topics whose records were not delivered in time. Producers take turns between batches for these topics
+     * and others, and at most half of the producers send them at the same time. So batches for an unavailable partition
+     * or a missing topic do not keep all producers busy.
+     *
+     * <p>A batch with a marked topic marks no other one. It may have waited so long that no record could arrive.
      */
-    synchronized void late(PendingBatch batch) {
+    synchronized void late(PendingBatch batch, Set<String> topics) {
+        if (isSlow(batch)) {
+            return;
+        }
         if (slowTopics.size() > MAX_SLOW_TOPICS) {
             slowTopics.clear();
         }
-        slowTopics.addAll(batch.topics());
+        slowTopics.addAll(topics);
         waiting.stream().filter(this::isSlow).forEach(failed::addLast);
         waiting.removeIf(this::isSlow);
     }

@@ -71,8 +71,8 @@ final class PendingBatch {
     }
 
     /**
-     * Returns how long a producer may be busy with this batch while others wait. Each attempt has twice the time of the
-     * last one, so that slow brokers can receive a large batch.
+     * Returns how long a producer waits for the next acknowledgement of this batch while others wait. Each attempt has
+     * twice the time of the last one, so that slow brokers can receive it.
      *
      * @param usual the expected duration of a transaction; a batch always has at least twice this time
      */

@@ -225,16 +225,17 @@ final class PooledProducer extends Thread {
     private boolean commit(PendingBatch batch) {
         long start = System.nanoTime();
         batch.startSending(settings);
+        BatchDelivery attempt = new BatchDelivery(batch, queue::hasWaiting);
         UnknownPartition unknown;
         try {
-            unknown = UnknownPartition.find(producer, batch);
+            unknown = UnknownPartition.find(producer, batch, attempt);
         } catch (TxnException e) {
-            notCommitted(batch, e.error());
+            notCommitted(batch, attempt, e.error());
             return false;
         }
         TxnResult<Transaction<byte[], byte[]>> begun = producer.beginTransaction();
         if (!begun.isSuccess()) {
-            notCommitted(batch, begun.error().orElseThrow());
+            notCommitted(batch, attempt, begun.error().orElseThrow());
             return false;
         }
         Transaction<byte[], byte[]> transaction = begun.orElseThrow();
@@ -247,21 +248,17 @@ final class PooledProducer extends Thread {
                 : RecordParts.forFirstAttempt();
         for (var parts = division.divide(batch.records).iterator();
                 parts.hasNext() && failure == null && !batch.isDone(); ) {
-            Deadline endOfTurn = arrival.within(turn);
-            transaction.sendAll(parts.next(), delivery);
-            if (transaction.failure().isEmpty()) {
-                batch.metadataArrived();
-            }
-            failure = transaction.awaitDelivery(arrival, endOfTurn, queue::hasWaiting);
+            attempt.send(transaction, parts.next(), delivery);
+            failure = attempt.await(transaction, arrival, turn);
         }
         TxnError missing = failure == null || unknown == null ? null : unknown.errorIfMissing();
         if (missing != null) {
-            queue.late(batch);
+            queue.late(batch, attempt.lateTopics());
             batch.reject(missing);
             return false;
         }
         if (failure == null && batch.deadline.hasPassed()) {
-            queue.late(batch);
+            queue.late(batch, attempt.lateTopics());
         }
         boolean inDoubt = false;
         if (failure == null && batch.startCommit(producer.listeners)) {
@@ -281,7 +278,7 @@ final class PooledProducer extends Thread {
         if (inDoubt && failure != null) {
             batch.complete(PendingBatch.inDoubt(Operation.COMMIT, failure.cause()));
         } else if (failure != null) {
-            notCommitted(batch, failure);
+            notCommitted(batch, attempt, failure);
         }
         return aborted;
     }
@@ -311,7 +308,7 @@ final class PooledProducer extends Thread {
         }
     }
 
-    private void notCommitted(PendingBatch batch, TxnError failure) {
+    private void notCommitted(PendingBatch batch, BatchDelivery attempt, TxnError failure) {
         // A new producer may have renewed credentials. If its init is refused too, the queue rejects the batch.
         if (failure.action() == Action.STOP
                 && Causes.of(failure.cause()).noneMatch(AuthenticationException.class::isInstance)) {
@@ -320,7 +317,7 @@ final class PooledProducer extends Thread {
         }
         // At the deadline, an interrupt ends a send that waits for the metadata of a missing topic.
         if (failure.cause() instanceof TimeoutException || failure.cause() instanceof InterruptException) {
-            queue.late(batch);
+            queue.late(batch, attempt.lateTopics());
         }
         // The interrupt comes from the pool, so the caller must not receive it as the reason.
         boolean interruptedAtDeadline = failure.cause() instanceof InterruptException && batch.deadline.hasPassed();

@@ -1,6 +1,5 @@
 package io.github.kafkatxn.producer;
 
-import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.record.OwnedRecord;
 import io.github.kafkatxn.internal.record.RecordData;
 import io.github.kafkatxn.internal.wire.Deadline;
@@ -18,14 +17,12 @@ import io.github.kafkatxn.share.ShareGroupMetadata;
 import io.github.kafkatxn.tracing.RecordHook.Scope;
 import io.github.kafkatxn.tracing.internal.Hooks;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
@@ -65,9 +62,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class Transaction<K, V> implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionalProducer.class);
-    private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
-    private final ProducerCore<K, V> core;
+    final ProducerCore<K, V> core;
     private final Thread owner = Thread.currentThread();
     private final long startNanos = System.nanoTime();
     private final AtomicReference<@Nullable TxnError> failure = new AtomicReference<>();
@@ -126,8 +122,8 @@ public final class Transaction<K, V> implements AutoCloseable {
         return send(record, callback, true);
     }
 
-    /** The records of a pool already have the context of their caller. */
-    private Future<RecordMetadata> send(ProducerRecord<K, V> record, @Nullable Callback callback, boolean addContext) {
+    /** With {@code addContext}, the hooks add the context of this thread to the headers. */
+    Future<RecordMetadata> send(ProducerRecord<K, V> record, @Nullable Callback callback, boolean addContext) {
         boolean owned = record instanceof OwnedRecord && !hasInterceptors;
         SendCallback<K, V> guarded = callback == null ? null : new SendCallback<>(core, this, callback, owned);
         TxnError refused = sendRefusal();
@@ -429,41 +425,6 @@ public final class Transaction<K, V> implements AutoCloseable {
         }
     }
 
-    /** Sends records. Waits for metadata and memory at most until the deadline. */
-    @SuppressWarnings("FutureReturnValueIgnored") // awaitDelivery returns the failure
-    void sendAll(List<ProducerRecord<K, V>> batch, Deadline deadline) {
-        core.calls.once(Operation.SEND, deadline, () -> batch.forEach(record -> send(record, null, false)));
-    }
-
-    /**
-     * Waits until the records have arrived.
-     *
-     * @param deadline when to give up
-     * @param endOfTurn when to give up if the producer has other work
-     * @param hasOtherWork whether the producer has other work
-     * @return the first failure, which can be a timeout
-     */
-    @Nullable
-    TxnError awaitDelivery(Deadline deadline, Deadline endOfTurn, BooleanSupplier hasOtherWork) {
-        RuntimeException late = core.calls.once(Operation.SEND, endOfTurn, core.client::flush);
-        while (late instanceof TimeoutException
-                && !deadline.hasPassed()
-                && !hasOtherWork.getAsBoolean()
-                && ProducerInternals.isRunning(core.client)) {
-            late = core.calls.once(Operation.SEND, deadline.within(CHECK_INTERVAL), core.client::flush);
-        }
-        flushed = late == null;
-        if (flushed || failure.get() != null) {
-            return failure.get();
-        }
-        boolean endedForOthers =
-                late instanceof TimeoutException && !deadline.hasPassed() && ProducerInternals.isRunning(core.client);
-        return notDelivered(
-                late,
-                endOfTurn,
-                endedForOthers ? ", and the pool has ended this attempt because other batches were waiting" : "");
-    }
-
     /**
      * Wraps an exception of the partitioner. Without the wrapper, the action would be to replay the record, and the
      * partitioner would fail again.
@@ -504,17 +465,25 @@ public final class Transaction<K, V> implements AutoCloseable {
     @Nullable
     TxnError flush(Deadline deadline) {
         if (!flushed && !hasFinalFailure()) {
-            RuntimeException late = core.calls.once(Operation.SEND, deadline, core.client::flush);
+            RuntimeException late = flushClient(deadline);
             if (late != null) {
                 return notDelivered(
                         late, deadline, " (callTimeout; reference/settings.md explains how to increase it)");
             }
-            flushed = true;
         }
         return failure.get();
     }
 
-    private TxnError notDelivered(@Nullable RuntimeException late, Deadline deadline, String why) {
+    /** {@return why the wait for the records has ended early, or null} That does not fail the transaction. */
+    @Nullable
+    RuntimeException flushClient(Deadline deadline) {
+        RuntimeException late = core.calls.once(Operation.SEND, deadline, core.client::flush);
+        flushed = late == null;
+        return late;
+    }
+
+    /** Fails the transaction, because the wait for its records has ended early. */
+    TxnError notDelivered(RuntimeException late, Deadline deadline, String why) {
         String what = late instanceof TimeoutException
                 ? "records were not delivered within " + deadline.limit().toMillis() + " ms" + why
                 : "flush failed";

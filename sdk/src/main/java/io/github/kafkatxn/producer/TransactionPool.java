@@ -46,10 +46,11 @@ import org.apache.kafka.common.utils.Utils;
  *   <li>If the brokers do not create topics automatically, batches for a missing topic usually fail at their timeout.
  *       Batches for an unavailable partition fail at their timeout too. If the pool has at least two producers, batches
  *       for other topics continue after a delay of a few seconds. With one producer, many batches for other topics fail
- *       too. <strong>Each topic of a failing batch is affected, even a healthy one:</strong> all batches for these
- *       topics are delayed, and many can time out, even with a long timeout. A broker that does not respond can have
- *       the same effect. Batches for these topics use at most half of the producers, so they can wait although a
- *       producer is idle. Kafka's producer logs messages about a missing or invalid topic for up to five minutes.
+ *       too. Only the topics whose records are late count as slow, not the other topics of their batch. <strong>All
+ *       batches for a slow topic are delayed, even those for its healthy partitions,</strong> and many can time out. A
+ *       broker that does not respond can have the same effect. Batches for slow topics use at most half of the
+ *       producers, so they can wait although a producer is idle. Kafka's producer logs messages about a missing or
+ *       invalid topic for up to five minutes.
  *   <li>If a record names a partition that its topic does not have, the batch fails with the action {@code STOP}.
  *   <li>After you add partitions to a topic, the producers notice them at different times. For up to
  *       {@code metadata.max.age.ms} (5 minutes), a key can alternate between its old and its new partition. If its
@@ -62,9 +63,9 @@ import org.apache.kafka.common.utils.Utils;
  *       again. If opening a connection takes more than 1 s, many calls can fail, and a busy pool may never recover.
  *   <li>The records of a batch must arrive within {@code delivery.timeout.ms} (7.5 s). If they need longer, increase
  *       that property. For more than 40 s, also increase {@code transactionTimeout}.
- *   <li>If other batches wait, the pool aborts a slow attempt after 1 s or more, and sends its batch again later. Each
- *       further attempt has twice as much time. So give a large batch a timeout of more than three times its usual
- *       duration.
+ *   <li>If other batches wait, and the brokers acknowledge no record of an attempt for 1 s or more, the pool aborts
+ *       that attempt and sends its batch again later. Each further attempt waits twice as long. A large batch keeps its
+ *       producer as long as it makes progress.
  *   <li>If the producers cannot keep up, the newest batches come first. Older batches wait, and may miss their timeout.
  * </ul>
  *

@@ -5,6 +5,7 @@ import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -34,13 +35,19 @@ final class UnknownPartition {
     /**
      * {@return the first unknown partition of the records, or null}
      *
-     * @throws io.github.kafkatxn.result.TxnException if the producer cannot fetch the metadata of a topic
+     * @throws TxnException if the producer cannot fetch the metadata of a topic
      */
-    static @Nullable UnknownPartition find(TransactionalProducer<?, ?> producer, PendingBatch batch) {
+    static @Nullable UnknownPartition find(
+            TransactionalProducer<?, ?> producer, PendingBatch batch, BatchDelivery attempt) {
         for (ProducerRecord<?, ?> record : batch.records) {
             Integer partition = record.partition();
-            if (partition != null && partition >= producer.partitionCount(record.topic(), batch.deadline)) {
-                return new UnknownPartition(producer, new TopicPartition(record.topic(), partition));
+            try {
+                if (partition != null && partition >= producer.partitionCount(record.topic(), batch.deadline)) {
+                    return new UnknownPartition(producer, new TopicPartition(record.topic(), partition));
+                }
+            } catch (TxnException e) {
+                attempt.lacksMetadata(record.topic());
+                throw e;
             }
         }
         return null;

@@ -29,12 +29,24 @@ class BatchQueueTest {
         PendingBatch alsoRepeated = tried(batch("slow"));
         PendingBatch untried = batch("slow");
         PendingBatch otherTopic = tried(batch("available"));
-        queue.late(repeated);
+        queue.late(repeated, Set.of("slow"));
 
         List.of(repeated, alsoRepeated, untried, otherTopic).forEach(queue::addAgain);
 
         assertThat(Stream.generate(() -> queue.take(Duration.ZERO)).limit(4))
                 .containsExactly(otherTopic, repeated, untried, alsoRepeated);
+    }
+
+    @Test
+    void aBatchWithASlowTopicMarksNoOtherOne() {
+        BatchQueue queue = new BatchQueue(2, "localhost:1");
+        queue.late(batch("audit", "missing"), Set.of("missing"));
+        queue.late(batch("audit", "missing"), Set.of("audit"));
+        PendingBatch healthy = tried(batch("audit"));
+
+        List.of(batch("missing"), healthy).forEach(queue::addAgain);
+
+        assertThat(queue.take(Duration.ZERO)).isSameAs(healthy);
     }
 
     @Test
@@ -104,8 +116,12 @@ class BatchQueueTest {
         return batch;
     }
 
-    private static PendingBatch batch(String topic) {
+    private static PendingBatch batch(String... topics) {
         return new PendingBatch(
-                List.of(new ProducerRecord<>(topic, new byte[1])), Deadline.in(Duration.ofMinutes(1)), null);
+                Stream.of(topics)
+                        .map(topic -> new ProducerRecord<byte[], byte[]>(topic, new byte[1]))
+                        .toList(),
+                Deadline.in(Duration.ofMinutes(1)),
+                null);
     }
 }

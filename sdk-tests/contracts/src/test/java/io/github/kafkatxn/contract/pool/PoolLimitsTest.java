@@ -10,16 +10,20 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProducerFixture;
 import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionListener;
 import io.github.kafkatxn.producer.TransactionPool;
+import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.BatchResult.Committed;
 import io.github.kafkatxn.result.BatchResult.NotCommitted;
+import io.github.kafkatxn.result.TxnError;
 import io.github.resilience4j.retry.RetryConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -106,6 +110,77 @@ class PoolLimitsTest extends ProducerFixture {
             assertThat(failed).hasValueLessThan(40);
         } finally {
             threads.shutdown();
+        }
+    }
+
+    /** Only one of the two producers sends batches for slow topics, and a call for the missing topic keeps it busy. */
+    @Test
+    void aMissingTopicDoesNotDelayTheOtherTopicsOfItsBatch() {
+        String audit = topic("audit");
+        String missing = unique("missing");
+        Transactions transactions = new Transactions();
+        ProducerSettings.Builder settings = defaults()
+                .callTimeout(Duration.ofMinutes(5))
+                .property("max.block.ms", 300_000)
+                .listener(transactions);
+        try (TransactionPool<String, String> pool = pool(settings, 2)) {
+            assertThat(send(pool, LONG, audit, "a")).isInstanceOf(Committed.class);
+            assertThat(pool.run(Duration.ofSeconds(3), batch -> {
+                        batch.send(new ProducerRecord<>(audit, "x"));
+                        batch.send(new ProducerRecord<>(missing, "x"));
+                    }))
+                    .isInstanceOf(NotCommitted.class);
+            eventually("the end of that transaction").until(() -> transactions.ended.get() == 2);
+
+            try (WaitingCalls bad = new WaitingCalls(pool, missing, 2)) {
+                eventually("a busy producer").until(() -> transactions.begun.get() > 2);
+
+                assertThat(send(pool, Duration.ofSeconds(30), audit, "b")).isInstanceOf(Committed.class);
+                bad.assertStillWaiting();
+            }
+        }
+    }
+
+    /** After a transaction of 1 s, a turn has 2 s. The large batch needs 4 s, and has a response every 100 ms. */
+    @Test
+    void aBatchThatMakesProgressIsSentOnceAlthoughOthersWait() {
+        String out = topic("out");
+        Transactions transactions = new Transactions();
+        ProducerSettings.Builder settings = defaults()
+                .transactionTimeout(LONG)
+                .property("delivery.timeout.ms", 45_000)
+                .property("max.in.flight.requests.per.connection", 1)
+                .property("batch.size", 1_000)
+                .listener(transactions);
+        String[] values = new String[40];
+        Arrays.fill(values, "x".repeat(2_000));
+        try (TransactionPool<String, String> pool = pool(settings, 1)) {
+            cluster().faults().on(ApiKey.PRODUCE).topic(out).once().delayAnswer(Duration.ofSeconds(1));
+            assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
+            FaultRule slow =
+                    cluster().faults().on(ApiKey.PRODUCE).topic(out).everyTime().delayAnswer(Duration.ofMillis(100));
+            CompletableFuture<BatchResult> large = CompletableFuture.supplyAsync(() -> send(pool, LONG, out, values));
+            slow.awaitHit();
+
+            assertThat(send(pool, LONG, out, "b")).isInstanceOf(Committed.class);
+
+            assertThat(large.join()).isInstanceOf(Committed.class);
+            assertThat(transactions.begun).hasValue(3);
+        }
+    }
+
+    private static final class Transactions implements TransactionListener {
+        final AtomicInteger begun = new AtomicInteger();
+        final AtomicInteger ended = new AtomicInteger();
+
+        @Override
+        public void onBegin(String transactionalId) {
+            begun.incrementAndGet();
+        }
+
+        @Override
+        public void onEnd(String transactionalId, Outcome outcome, TransactionStats stats, Optional<TxnError> error) {
+            ended.incrementAndGet();
         }
     }
 
