@@ -66,7 +66,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
     Processor(Settings settings) {
         this.settings = settings;
         this.stop = new StopSignal(settings.shutdownTimeout, clock);
-        this.cluster = new AdminQueries(settings, stop, clock);
+        this.cluster = new AdminQueries(settings, stop);
         Ledgers ledgers = settings.hasLedger() ? new Ledgers(settings, cluster, stop, clock) : null;
         this.check = new ClusterCheck(settings, cluster, stop, clock, ledgers == null ? () -> {} : ledgers::start);
 
@@ -107,8 +107,8 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
      * cannot change, such as the transaction version or the replicas of a hosted service.
      *
      * <p>With a {@link DatabaseTransform}, the check also reports a {@linkplain ProcessorBuilder#formerGroups renamed
-     * group}. For a {@link ShareProcessor}, it reports each unsafe setting of the group; see
-     * {@link ShareProcessor#configureGroup}.
+     * group}. For a {@link ShareProcessor}, it reports a cluster without the features that the processor needs, and
+     * each unsafe setting of the group; see {@link ShareProcessor#configureGroup}.
      *
      * <p>The check covers the existing topics that match a {@linkplain Topic#matching pattern}. It warns if a pattern
      * matches no topic, or one of the output topics.
@@ -129,23 +129,7 @@ public abstract sealed class Processor implements AutoCloseable permits ExactlyO
         String id = settings.name + "/preflight";
         Deadline deadline = Deadline.in(timeout);
         PatternCheck patterns = PatternCheck.run(settings, outputTopics, timeout.dividedBy(2));
-        var needs = new Preflight.Needs(
-                Stream.concat(settings.inputs.subscription().stream(), patterns.matches().stream())
-                        .toList(),
-                Stream.of(
-                                outputTopics.stream(),
-                                settings.retrySteps.topics().stream(),
-                                Stream.ofNullable(settings.deadLetterTopic))
-                        .flatMap(topics -> topics)
-                        .toList(),
-                ProcessorTopics.of(settings, patterns.matches()),
-                settings.groupId,
-                settings.shareGroup,
-                settings.maxDeliveries,
-                settings.replayTopic,
-                id,
-                settings.producer.transactionTimeout(),
-                settings.producer.properties());
+        var needs = ProcessorTopics.needs(settings, patterns.matches(), outputTopics);
         var findings = Preflight.check(settings.adminProperties(id, timeout), needs, settings.renamedGroups, deadline);
         patterns.warnings().forEach(findings::addWarning);
         findings.log(LOG, settings.name);

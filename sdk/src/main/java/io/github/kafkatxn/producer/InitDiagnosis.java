@@ -1,5 +1,7 @@
 package io.github.kafkatxn.producer;
 
+import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
@@ -9,12 +11,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -22,9 +18,7 @@ import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
-import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,13 +96,8 @@ final class InitDiagnosis {
         Object servers = settings.properties().get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
         // Use a new deadline, so that a timeout message names only the wait of the diagnosis.
         Deadline deadline = Deadline.in(call.within(LIMIT).remaining());
-        try {
-            Admin admin = Admin.create(adminProperties(settings, deadline));
-            try {
-                return askBrokers(admin, servers, settings, deadline, suspectsAddress);
-            } finally {
-                admin.close(Duration.ZERO);
-            }
+        try (ClusterAdmin admin = ClusterAdmin.open(adminProperties(settings, deadline))) {
+            return askBrokers(admin, servers, settings, deadline, suspectsAddress);
         } catch (KafkaException | OutOfMemoryError e) {
             return new InitDiagnosis(
                     Causes.withRoot(
@@ -121,16 +110,15 @@ final class InitDiagnosis {
     }
 
     private static InitDiagnosis askBrokers(
-            Admin admin,
+            ClusterAdmin admin,
             @Nullable Object servers,
             ProducerSettings settings,
             Deadline deadline,
             boolean suspectsAddress) {
         // Send these requests first and read their responses later, because the coordinator lookup can take long.
-        KafkaFuture<Collection<Node>> brokers = admin.describeCluster().nodes();
-        Future<Config> config = brokers.toCompletionStage()
-                .thenCompose(nodes -> configOf(admin, nodes.iterator().next()))
-                .toCompletableFuture();
+        Answer<Collection<Node>> brokers = admin.brokers(deadline);
+        Answer<Config> config =
+                brokers.then(nodes -> admin.brokerConfig(nodes.iterator().next(), deadline));
         CoordinatorLookup.Result coordinator = coordinator(settings, deadline);
         TransactionDescription previous =
                 coordinator.found() ? transactionAwaitingMarkers(admin, settings, deadline) : null;
@@ -141,17 +129,17 @@ final class InitDiagnosis {
                             + previous.topicPartitions() + ".",
                     true);
         }
-        Collection<Node> nodes = get(brokers, deadline);
+        Collection<Node> nodes = brokers.value().orElse(List.of());
         String ofCoordinator = "coordinator of " + settings.transactionalId() + ": " + coordinator.description();
         String reachable = suspectsAddress && coordinator.found()
                 ? " If this repeats, check the address of the coordinator (advertised.listeners of the brokers), and"
                         + " that it responds within request.timeout.ms="
                         + settings.properties().get(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG) + "."
                 : "";
-        if (nodes != null && !nodes.isEmpty()) {
+        if (!nodes.isEmpty()) {
             return new InitDiagnosis(
                     "Brokers in the cluster: " + nodes.size() + "; " + ofCoordinator + "."
-                            + describe(get(config, deadline), settings, coordinator.found()) + reachable,
+                            + describe(config.value().orElse(null), settings, coordinator.found()) + reachable,
                     false);
         }
         return new InitDiagnosis(
@@ -168,10 +156,10 @@ final class InitDiagnosis {
      * because the admin client repeats its lookup without a pause.
      */
     private static @Nullable TransactionDescription transactionAwaitingMarkers(
-            Admin admin, ProducerSettings settings, Deadline deadline) {
+            ClusterAdmin admin, ProducerSettings settings, Deadline deadline) {
         String id = settings.transactionalId();
         TransactionDescription transaction =
-                get(admin.describeTransactions(List.of(id)).description(id), deadline);
+                admin.transactions().describe(id, deadline).value().orElse(null);
         boolean ending = transaction != null
                 && (transaction.state() == TransactionState.PREPARE_ABORT
                         || transaction.state() == TransactionState.PREPARE_COMMIT);
@@ -188,11 +176,6 @@ final class InitDiagnosis {
         } catch (KafkaException | LinkageError e) {
             return new CoordinatorLookup.Result(false, "unknown (" + e.getMessage() + ")");
         }
-    }
-
-    private static CompletionStage<Config> configOf(Admin admin, Node node) {
-        ConfigResource broker = new ConfigResource(ConfigResource.Type.BROKER, node.idString());
-        return admin.describeConfigs(List.of(broker)).all().toCompletionStage().thenApply(all -> all.get(broker));
     }
 
     /** {@return sentences about the settings of the brokers that can explain the failure} */
@@ -236,16 +219,5 @@ final class InitDiagnosis {
         properties.put(AdminClientConfig.METRIC_REPORTER_CLASSES_CONFIG, List.of());
         properties.put(AdminClientConfig.ENABLE_METRICS_PUSH_CONFIG, false);
         return properties;
-    }
-
-    private static <T> @Nullable T get(Future<T> future, Deadline deadline) {
-        try {
-            return future.get(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
-        } catch (ExecutionException | TimeoutException e) {
-            return null;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return null;
-        }
     }
 }

@@ -1,30 +1,28 @@
 package io.github.kafkatxn.cli;
 
 import io.github.kafkatxn.deadletter.DeadLetters;
+import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.config.PropertyChecks;
 import io.github.kafkatxn.internal.config.Timeouts;
 import io.github.kafkatxn.internal.topic.GroupTopics;
+import io.github.kafkatxn.internal.wire.Deadline;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.CommonClientConfigs;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /** The connection of one command. Each method waits at most the timeout, and throws a {@link Failure}. */
 final class Brokers implements AutoCloseable {
-    final Admin admin;
+    final ClusterAdmin admin;
     final Duration timeout;
 
     private final String servers;
@@ -44,13 +42,13 @@ final class Brokers implements AutoCloseable {
         PropertyChecks.checkServers(connection);
         PropertyChecks.checkConnections(connection);
         Map<String, Object> properties = withTimeouts();
-        this.admin = create(properties, () -> Admin.create(properties));
+        this.admin = create(() -> ClusterAdmin.open(properties));
     }
 
     /** Fails unless a broker answers and accepts the login. */
     void connect() {
         try {
-            get("connect to " + servers, admin.describeCluster().nodes());
+            get("connect to " + servers, admin.brokers(deadline()));
         } catch (Failure e) {
             throw e.exitCode() != Exit.REPEAT
                     ? e
@@ -63,16 +61,17 @@ final class Brokers implements AutoCloseable {
         }
     }
 
+    /** {@return the deadline of a step that begins now} */
+    Deadline deadline() {
+        return Deadline.in(timeout);
+    }
+
     /** @param step completes "Could not" */
-    <T> T get(String step, Future<T> answer) {
+    <T> T get(String step, Answer<T> answer) {
         try {
-            return answer.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (ExecutionException e) {
-            throw Failure.ofClient(step, e.getCause() == null ? e : e.getCause());
-        } catch (InterruptedException e) {
-            throw Failure.ofClient(step, new InterruptException(e));
-        } catch (TimeoutException e) {
-            throw timedOut(step);
+            return answer.get();
+        } catch (KafkaException e) {
+            throw e instanceof TimeoutException && e.getCause() == null ? timedOut(step) : Failure.ofClient(step, e);
         }
     }
 
@@ -87,7 +86,7 @@ final class Brokers implements AutoCloseable {
     GroupTopics topicsOf(String group) {
         GroupTopics topics;
         try {
-            topics = GroupTopics.read(admin, group, timeout);
+            topics = GroupTopics.read(admin, group, deadline());
         } catch (KafkaException e) {
             throw Failure.ofClient("describe the group " + group, e);
         }
@@ -111,9 +110,9 @@ final class Brokers implements AutoCloseable {
         properties.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, 128 << 10);
         properties.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, 4 << 20);
         properties.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 10);
-        return create(
+        return create(() -> Bootstrap.create(
                 properties,
-                () -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+                () -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer())));
     }
 
     DeadLetters.Builder deadLetters(String group, String topic) {
@@ -133,9 +132,9 @@ final class Brokers implements AutoCloseable {
         return properties;
     }
 
-    private static <T> T create(Map<String, Object> properties, Supplier<T> constructor) {
+    private static <T> T create(Supplier<T> constructor) {
         try {
-            return Bootstrap.create(properties, constructor);
+            return constructor.get();
         } catch (KafkaException e) {
             throw Failure.ofClient("create a Kafka client", e);
         }
@@ -143,6 +142,6 @@ final class Brokers implements AutoCloseable {
 
     @Override
     public void close() {
-        admin.close(Duration.ZERO);
+        admin.close();
     }
 }

@@ -1,5 +1,7 @@
 package io.github.kafkatxn.cli;
 
+import io.github.kafkatxn.internal.admin.Answer.Kind;
+import io.github.kafkatxn.internal.admin.OpenTransaction;
 import io.github.kafkatxn.internal.topic.GroupTopics;
 import java.time.Duration;
 import java.time.Instant;
@@ -7,27 +9,21 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.function.BiPredicate;
-import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.apache.kafka.clients.admin.ListOffsetsOptions;
-import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.TopicPartitionInfo;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
 
 /** Reads from the brokers how far a group is in each of its partitions. Changes nothing, and joins no group. */
@@ -41,6 +37,7 @@ final class GroupStatus {
 
     /**
      * @param committed null if the group has no offset
+     * @param end null if the partition is unavailable, and so is the lag
      * @param lag the offsets from the first record to the end, so markers and aborted records alone are no lag
      * @param first null if there is none, and for a share group
      * @param blockedBy the open transaction that hides all further records from the group
@@ -48,8 +45,8 @@ final class GroupStatus {
     record Partition(
             TopicPartition partition,
             @Nullable Long committed,
-            long end,
-            long lag,
+            @Nullable Long end,
+            @Nullable Long lag,
             @Nullable FirstRecord first,
             @Nullable OpenTransaction blockedBy) {}
 
@@ -58,6 +55,9 @@ final class GroupStatus {
 
     /** The retry topics, each with its records. */
     final Map<String, WaitingRetries> retries;
+
+    /** The partitions about which no leader has answered. */
+    final Set<TopicPartition> unavailable = new HashSet<>();
 
     private final Brokers brokers;
     private final Terminal terminal;
@@ -85,6 +85,7 @@ final class GroupStatus {
         Map<TopicPartition, Long> from = offsets(all, OffsetSpec.earliest(), IsolationLevel.READ_UNCOMMITTED);
         Map<TopicPartition, Long> stable = offsets(all, OffsetSpec.latest(), IsolationLevel.READ_COMMITTED);
         Map<TopicPartition, Long> ends = offsets(all, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
+        from.keySet().removeAll(unavailable);
         from.replaceAll((partition, start) -> Math.max(start, committed.getOrDefault(partition, 0L)));
         if (!group.share()) {
             read(from, stable, this::visit);
@@ -92,7 +93,7 @@ final class GroupStatus {
 
         Map<TopicPartition, Long> lags = new HashMap<>();
         Map<TopicPartition, Long> blocked = new HashMap<>();
-        for (TopicPartition partition : all) {
+        for (TopicPartition partition : from.keySet()) {
             long end = at(ends, partition);
             long hidden = end - at(stable, partition);
             long lag = Math.max(0, lag(partition, at(from, partition), at(stable, partition), end));
@@ -101,12 +102,17 @@ final class GroupStatus {
                 blocked.put(partition, at(stable, partition));
             }
         }
-        Map<TopicPartition, OpenTransaction> transactions = OpenTransaction.find(brokers, blocked);
+        Map<TopicPartition, OpenTransaction> transactions = new HashMap<>();
+        brokers.admin
+                .transactions()
+                .beginningAt(blocked, brokers.deadline())
+                .forEach((partition, answer) -> brokers.get("describe the producers of " + partition, answer)
+                        .ifPresent(open -> transactions.put(partition, open)));
         all.forEach(partition -> partitions.add(new Partition(
                 partition,
                 committed.get(partition),
-                at(ends, partition),
-                at(lags, partition),
+                ends.get(partition),
+                lags.get(partition),
                 firstRecords.get(partition),
                 transactions.get(partition))));
     }
@@ -135,50 +141,51 @@ final class GroupStatus {
 
     private List<TopicPartition> partitionsOf(Set<String> topics) {
         List<TopicPartition> all = new ArrayList<>();
-        brokers.admin.describeTopics(topics).topicNameValues().forEach((topic, answer) -> {
-            Future<List<TopicPartitionInfo>> partitions = answer.toCompletionStage()
-                    .toCompletableFuture()
-                    .thenApply(TopicDescription::partitions)
-                    .exceptionallyCompose(failure -> wasDeleted(topic, failure)
-                            ? CompletableFuture.completedFuture(List.of())
-                            : CompletableFuture.failedFuture(failure));
-            brokers.get("describe the topic " + topic, partitions)
-                    .forEach(partition -> all.add(new TopicPartition(topic, partition.partition())));
+        brokers.admin.topics().describe(topics, brokers.deadline()).forEach((topic, answer) -> {
+            // A member keeps the partitions of a deleted topic until its next rebalance. A flag must name a topic that
+            // exists.
+            if (answer.kind() != Kind.MISSING || retries.containsKey(topic)) {
+                brokers.get("describe the topic " + topic, answer)
+                        .partitions()
+                        .forEach(partition -> all.add(new TopicPartition(topic, partition.partition())));
+            }
         });
         all.sort(Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition));
         return all;
     }
 
-    /**
-     * A member keeps the partitions of a deleted topic until its next rebalance. A flag must name a topic that exists.
-     */
-    private boolean wasDeleted(String topic, Throwable failure) {
-        return failure.getCause() instanceof UnknownTopicOrPartitionException && !retries.containsKey(topic);
-    }
-
     private void fetchOffsets(String id) {
         String step = "fetch the offsets of the group " + id;
+        var groups = brokers.admin.groups();
         if (group.share()) {
-            var answer = brokers.admin.listShareGroupOffsets(Map.of(id, new ListShareGroupOffsetsSpec()));
-            var infos = brokers.get(step, answer.partitionsToOffsetInfo(id));
-            committed.putAll(numbers(infos, info -> info.startOffset()));
-            shareLags.putAll(numbers(infos, info -> info.lag().orElse(-1L)));
+            brokers.get(step, groups.shareOffsets(id, brokers.deadline()))
+                    .forEach((partition, info) -> info.ifPresent(known -> {
+                        committed.put(partition, known.startOffset());
+                        known.lag().ifPresent(lag -> shareLags.put(partition, lag));
+                    }));
         } else {
-            var answer = brokers.admin.listConsumerGroupOffsets(id).partitionsToOffsetAndMetadata();
-            committed.putAll(numbers(brokers.get(step, answer), offset -> offset.offset()));
+            brokers.get(step, groups.offsets(id, brokers.deadline()))
+                    .forEach((partition, offset) -> committed.put(partition, offset.offset()));
         }
+        Stream.of(committed, shareLags).forEach(numbers -> numbers.values().removeIf(number -> number < 0));
     }
 
+    /** {@return the offsets, without the partitions that are or become {@link #unavailable}} */
     private Map<TopicPartition, Long> offsets(List<TopicPartition> all, OffsetSpec spec, IsolationLevel isolation) {
-        Map<TopicPartition, OffsetSpec> question = all.stream().collect(Collectors.toMap(each -> each, each -> spec));
-        var answer = brokers.admin.listOffsets(question, new ListOffsetsOptions(isolation));
+        List<TopicPartition> asked = all.stream()
+                .filter(partition -> !unavailable.contains(partition))
+                .toList();
         Map<TopicPartition, Long> offsets = new HashMap<>();
-        for (TopicPartition partition : all) {
-            offsets.put(
-                    partition,
-                    brokers.get("list the offsets of " + partition, answer.partitionResult(partition))
-                            .offset());
-        }
+        brokers.admin
+                .topics()
+                .offsets(asked, spec, isolation, brokers.deadline())
+                .forEach((partition, answer) -> {
+                    if (answer.kind() == Kind.UNAVAILABLE) {
+                        unavailable.add(partition);
+                    } else {
+                        offsets.put(partition, brokers.get("list the offsets of " + partition, answer));
+                    }
+                });
         return offsets;
     }
 
@@ -231,20 +238,9 @@ final class GroupStatus {
         }
     }
 
-    private static String names(Collection<TopicPartition> partitions) {
+    static String names(Collection<TopicPartition> partitions) {
         return Formats.shortened(
                 partitions.stream().map(TopicPartition::toString).sorted().collect(Collectors.joining(", ")), 100);
-    }
-
-    /** The admin client returns null or a negative number for a partition without an offset. */
-    private static <T> Map<TopicPartition, Long> numbers(Map<TopicPartition, T> answer, Function<T, Long> offset) {
-        Map<TopicPartition, Long> numbers = new HashMap<>();
-        answer.forEach((partition, value) -> {
-            if (value != null && offset.apply(value) >= 0) {
-                numbers.put(partition, offset.apply(value));
-            }
-        });
-        return numbers;
     }
 
     private static long at(Map<TopicPartition, Long> offsets, TopicPartition partition) {

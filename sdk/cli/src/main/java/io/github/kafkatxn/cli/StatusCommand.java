@@ -4,6 +4,7 @@ import io.github.kafkatxn.cli.GroupStatus.FirstRecord;
 import io.github.kafkatxn.cli.GroupStatus.Partition;
 import io.github.kafkatxn.cli.WaitingRetries.Retry;
 import io.github.kafkatxn.deadletter.internal.Origin;
+import io.github.kafkatxn.internal.admin.OpenTransaction;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -70,6 +71,11 @@ final class StatusCommand extends GroupCommand {
                 .distinct()
                 .filter(topic -> !status.group.current().contains(topic))
                 .forEach(topic -> terminal.note("hint: No member of the group " + group + " reads the topic " + topic));
+        if (!status.unavailable.isEmpty()) {
+            terminal.error("The status is incomplete. These partitions have no leader, or it does not answer: "
+                    + GroupStatus.names(status.unavailable) + ". Check the brokers, and repeat the command");
+            return Exit.REPEAT;
+        }
         return Exit.OK;
     }
 

@@ -1,8 +1,9 @@
 package io.github.kafkatxn.jdbc;
 
+import io.github.kafkatxn.internal.admin.Answer.Kind;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.config.Timeouts;
-import io.github.kafkatxn.internal.topic.Leaders;
 import io.github.kafkatxn.internal.topic.LibraryTopic;
 import io.github.kafkatxn.internal.topic.RecordSearch;
 import io.github.kafkatxn.internal.topic.TopicCreator;
@@ -10,29 +11,23 @@ import io.github.kafkatxn.internal.topic.TopicFacts;
 import io.github.kafkatxn.internal.topic.TopicRole;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.PreflightProblem;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
-import org.apache.kafka.clients.admin.Admin;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.AdminClientConfig;
-import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigException;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.LeaderNotAvailableException;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -47,22 +42,21 @@ record PositionTopic(String name, Map<String, Object> client) {
 
     /** {@return true if the brokers say that they have no such topic; empty if they do not say whether it exists} */
     Optional<Boolean> isMissing() {
-        try {
-            Admin admin = admin();
-            try {
-                admin.describeTopics(Set.of(name)).allTopicNames().get();
-                return Optional.of(false);
-            } finally {
-                admin.close(Duration.ZERO);
-            }
-        } catch (ExecutionException e) {
-            return e.getCause() instanceof UnknownTopicOrPartitionException ? Optional.of(true) : Optional.empty();
-        } catch (InterruptedException | KafkaException e) {
+        try (ClusterAdmin admin = admin()) {
+            return Optional.of(admin.topics()
+                    .describe(name, deadline())
+                    .unless(Kind.MISSING)
+                    .isEmpty());
+        } catch (KafkaException e) {
             return Optional.empty();
         }
     }
 
-    private Admin admin() {
+    private Deadline deadline() {
+        return Deadline.in(Timeouts.forQueries(client));
+    }
+
+    private ClusterAdmin admin() {
         Map<String, Object> properties = Bootstrap.connectionProperties(client);
         int timeout = (int) Timeouts.forQueries(client).toMillis();
         // A shorter request timeout lets the client repeat a request, or try another broker.
@@ -71,7 +65,7 @@ record PositionTopic(String name, Map<String, Object> client) {
         // The client notices an expired request only when its thread wakes up, for example to refresh the metadata.
         properties.put(AdminClientConfig.METADATA_MAX_AGE_CONFIG, request);
         properties.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, timeout);
-        return Bootstrap.create(properties, () -> Admin.create(properties));
+        return ClusterAdmin.open(properties);
     }
 
     /**
@@ -79,57 +73,37 @@ record PositionTopic(String name, Map<String, Object> client) {
      * records, because a former leader may answer.
      */
     long prepare() throws InterruptedException {
-        Admin admin = admin();
-        try {
-            if (!admin.listTopics().names().get().contains(name) && create(admin)) {
+        try (ClusterAdmin admin = admin()) {
+            if (step(() -> !admin.topics().names(deadline()).get().contains(name)
+                    && new TopicCreator(admin, deadline()).create(topic()))) {
                 return 0;
             }
-            TopicFacts topic = describe(admin);
-            requireNeeds(topic);
-            requireLeader(topic.description());
-            return admin.listOffsets(Map.of(partition(), OffsetSpec.latest()))
-                    .partitionResult(partition())
-                    .get()
-                    .offset();
-        } catch (ExecutionException e) {
+            TopicDescription described = step(admin.topics().describe(name, deadline())::get);
+            requireNeeds(step(TopicFacts.withConfig(admin, described, deadline())::get));
+            var end = admin.topics()
+                    .offsets(List.of(partition()), OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED, deadline());
+            return step(end.of(partition())::get);
+        }
+    }
+
+    private <T> T step(Supplier<T> request) throws InterruptedException {
+        try {
+            return request.get();
+        } catch (LeaderNotAvailableException e) {
+            throw new LeaderNotAvailableException(
+                    "The partition " + partition() + ", in which the relay stores its position, has no leader", e);
+        } catch (KafkaException e) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException("interrupted while preparing the topic " + name);
+            }
             throw new KafkaException(
-                    "Could not describe or create the topic " + name + ", in which the relay stores its position: "
-                            + e.getCause(),
-                    e.getCause());
-        } finally {
-            admin.close(Duration.ZERO);
+                    "Could not describe or create the topic " + name + ", in which the relay stores its position: " + e,
+                    e);
         }
     }
 
     private LibraryTopic topic() {
         return LibraryTopic.of(TopicRole.OUTBOX_POSITION, name, List.of());
-    }
-
-    /** {@return false if another client has created the topic first} */
-    private boolean create(Admin admin) throws InterruptedException, ExecutionException {
-        try {
-            return new TopicCreator(admin, Deadline.in(Timeouts.forQueries(client))).create(topic());
-        } catch (KafkaException e) {
-            if (Thread.interrupted()) {
-                throw new InterruptedException("interrupted while creating the topic " + name);
-            }
-            throw new ExecutionException(e);
-        }
-    }
-
-    private TopicFacts describe(Admin admin) throws InterruptedException, ExecutionException {
-        ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, name);
-        Config config = admin.describeConfigs(Set.of(resource)).all().get().get(resource);
-        var described = admin.describeTopics(Set.of(name)).allTopicNames().get();
-        return new TopicFacts(Objects.requireNonNull(described.get(name)), config);
-    }
-
-    /** Without a leader, {@code listOffsets} sends thousands of metadata requests per second. */
-    private void requireLeader(TopicDescription topic) {
-        if (!Leaders.hasLeader(topic, 0)) {
-            throw new LeaderNotAvailableException(
-                    "The partition " + partition() + ", in which the relay stores its position, has no leader");
-        }
     }
 
     private void requireNeeds(TopicFacts actual) {

@@ -1,8 +1,11 @@
 package io.github.kafkatxn.spring;
 
+import io.github.kafkatxn.internal.admin.Answer.Kind;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.config.Timeouts;
 import io.github.kafkatxn.internal.failure.Causes;
+import io.github.kafkatxn.internal.wire.Deadline;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -10,10 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.errors.RetriableException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
@@ -28,7 +29,7 @@ final class BrokerHealth implements HealthIndicator, AutoCloseable {
 
     private final Map<String, Object> properties;
     private final @Nullable ClassLoader classLoader;
-    private @Nullable CompletableFuture<Admin> admin;
+    private @Nullable CompletableFuture<ClusterAdmin> admin;
     private volatile String lastFailure = "";
 
     BrokerHealth(ClientProperties clients, @Nullable ClassLoader classLoader) {
@@ -45,7 +46,7 @@ final class BrokerHealth implements HealthIndicator, AutoCloseable {
                 .withDetail(
                         "bootstrapServers", String.valueOf(properties.get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG)));
         try {
-            Admin client = admin().get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+            ClusterAdmin client = admin().get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
             health.withDetail("brokers", countBrokers(client));
         } catch (ExecutionException | KafkaException e) {
             health.down().withDetail("error", describe(e));
@@ -63,24 +64,25 @@ final class BrokerHealth implements HealthIndicator, AutoCloseable {
     }
 
     /** Makes two attempts, because the client does not repeat an unanswered request before its call has timed out. */
-    private static int countBrokers(Admin client) throws InterruptedException, ExecutionException {
-        try {
-            return client.describeCluster().nodes().get().size();
-        } catch (ExecutionException e) {
-            if (!(e.getCause() instanceof RetriableException)) {
-                throw e;
-            }
-            return client.describeCluster().nodes().get().size();
-        }
+    private static int countBrokers(ClusterAdmin client) throws InterruptedException, ExecutionException {
+        Duration attempt = Duration.ofMillis(TIMEOUT_MILLIS / 2);
+        var first = client.brokers(Deadline.in(attempt));
+        return (first.kind() == Kind.UNAVAILABLE ? client.brokers(Deadline.in(attempt)) : first)
+                .future()
+                .get()
+                .size();
     }
 
     /**
      * Creates the client at the first check, because its constructor fails while the DNS does not know the brokers.
      * Uses another thread, because the constructor can wait long for a login service.
      */
-    private synchronized CompletableFuture<Admin> admin() {
+    private synchronized CompletableFuture<ClusterAdmin> admin() {
         if (admin == null || admin.isCompletedExceptionally()) {
-            admin = CompletableFuture.supplyAsync(() -> Bootstrap.createLastingAdmin(properties), this::startDaemon)
+            admin = CompletableFuture.supplyAsync(
+                            () -> ClusterAdmin.lasting(properties, waited -> false)
+                                    .connect(),
+                            this::startDaemon)
                     .whenComplete((created, e) -> lastFailure = e == null ? "" : " Last failure: " + describe(e));
         }
         return admin;
@@ -102,7 +104,7 @@ final class BrokerHealth implements HealthIndicator, AutoCloseable {
     @SuppressWarnings("FutureReturnValueIgnored") // The client may not exist yet.
     public synchronized void close() {
         if (admin != null) {
-            admin.thenAccept(created -> created.close(Duration.ZERO));
+            admin.thenAccept(ClusterAdmin::close);
         }
     }
 }

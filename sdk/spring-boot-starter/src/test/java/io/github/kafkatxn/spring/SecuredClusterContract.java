@@ -128,7 +128,7 @@ abstract class SecuredClusterContract {
                         PREFIX + "producer-properties.transaction.timeout.ms=960000")
                 .run(context -> awaitProblems(
                         context,
-                        "ERROR: The topic own-input does not exist",
+                        "ERROR: The input topic own-input does not exist",
                         "ERROR: The topic own-output does not exist",
                         "ERROR: transaction.timeout.ms=960000 is above transaction.max.timeout.ms",
                         "WARNING: The topic own-weak has only one replica"));

@@ -1,7 +1,8 @@
 package io.github.kafkatxn.deadletter.internal;
 
-import io.github.kafkatxn.deadletter.DeadLettersException;
 import io.github.kafkatxn.deadletter.DeadLettersException.Kind;
+import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.client.Polls;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.wire.Deadline;
@@ -9,15 +10,16 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.CloseOptions;
@@ -29,7 +31,6 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
@@ -37,9 +38,8 @@ import org.jspecify.annotations.Nullable;
 /** The admin client and the consumers of one call. Each wait ends after the timeout. For one thread. */
 final class LetterClients implements AutoCloseable {
     private static final Duration POLL = Duration.ofMillis(20);
-    private static final Duration PAUSE = Duration.ofMillis(50);
 
-    final Admin admin;
+    final ClusterAdmin admin;
 
     private final LetterSettings settings;
 
@@ -50,8 +50,11 @@ final class LetterClients implements AutoCloseable {
 
     LetterClients(LetterSettings settings) {
         this.settings = settings;
-        Map<String, Object> properties = settings.admin();
-        this.admin = create("an admin client", properties, () -> Admin.create(properties));
+        try {
+            this.admin = ClusterAdmin.open(settings.admin());
+        } catch (KafkaException e) {
+            throw LetterFailures.ofClient("create an admin client", e);
+        }
     }
 
     static <T> T create(String client, Map<String, Object> properties, Supplier<T> constructor) {
@@ -62,10 +65,24 @@ final class LetterClients implements AutoCloseable {
         }
     }
 
+    /** {@return the deadline of a step that begins now} */
+    Deadline deadline() {
+        return Deadline.in(settings.timeout());
+    }
+
     /** @param step completes "Could not" */
-    <T> T get(String step, Future<T> answer) {
+    <T> T get(String step, Answer<T> answer) {
         try {
-            return answer.get(settings.timeout().toMillis(), TimeUnit.MILLISECONDS);
+            return answer.get();
+        } catch (KafkaException e) {
+            throw LetterFailures.ofClient(step, e);
+        }
+    }
+
+    /** Waits for a send. */
+    <T> T get(String step, Future<T> sent) {
+        try {
+            return sent.get(settings.timeout().toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             throw LetterFailures.ofClient(step, e.getCause() == null ? e : e.getCause());
         } catch (InterruptedException e) {
@@ -79,48 +96,25 @@ final class LetterClients implements AutoCloseable {
         }
     }
 
-    /** As {@link #get}, but returns null if the broker answers with the given error. */
-    <T> @Nullable T getUnless(Class<? extends KafkaException> error, String step, Future<T> answer) {
-        try {
-            return get(step, answer);
-        } catch (DeadLettersException e) {
-            if (error.isInstance(e.getCause())) {
-                return null;
-            }
-            throw e;
-        }
-    }
-
-    /** Asks about a topic that exists. A broker may not know a new topic yet. */
-    <T> T getForExistingTopic(String step, Supplier<Future<T>> question) {
-        Deadline deadline = Deadline.in(settings.timeout());
-        Object pause = new Object();
-        while (!deadline.hasPassed()) {
-            T answer = getUnless(UnknownTopicOrPartitionException.class, step, question.get());
-            if (answer != null) {
-                return answer;
-            }
-            synchronized (pause) {
-                deadline.within(PAUSE).await(pause, () -> false);
-            }
-        }
-        return get(step, question.get());
+    /**
+     * Like {@link #get}, but waits for a broker that does not know a new topic yet, and for a leader or a transaction.
+     */
+    <T> T await(String step, Function<Deadline, Answer<T>> question) {
+        Deadline deadline = deadline();
+        return get(
+                step,
+                admin.repeat(deadline, () -> question.apply(deadline), Answer.Kind.MISSING, Answer.Kind.UNAVAILABLE));
     }
 
     /** {@return a topic, or null if it does not exist} */
     @Nullable
     TopicDescription describe(String topic) {
-        return getUnless(UnknownTopicOrPartitionException.class, "describe the topic " + topic, description(topic));
+        Answer<TopicDescription> answer = admin.topics().describe(topic, deadline());
+        return answer.kind() == Answer.Kind.MISSING ? null : get("describe the topic " + topic, answer);
     }
 
     TopicDescription describeExisting(String topic) {
-        return getForExistingTopic("describe the topic " + topic, () -> description(topic));
-    }
-
-    private Future<TopicDescription> description(String topic) {
-        return admin.describeTopics(Set.of(topic))
-                .allTopicNames()
-                .thenApply(all -> all.values().iterator().next());
+        return await("describe the topic " + topic, deadline -> admin.topics().describe(topic, deadline));
     }
 
     /** Fails if the topic was deleted since its description. Offsets then name other records. */
@@ -134,17 +128,21 @@ final class LetterClients implements AutoCloseable {
 
     /** {@return an offset of the first partitions of a topic} The latest offset is after open transactions. */
     Map<Integer, Long> offsets(String topic, int partitions, OffsetSpec spec) {
-        Map<TopicPartition, OffsetSpec> question = new HashMap<>();
-        for (int partition = 0; partition < partitions; partition++) {
-            question.put(new TopicPartition(topic, partition), spec);
-        }
-        var options = new ListOffsetsOptions(IsolationLevel.READ_UNCOMMITTED);
-        var answer = getForExistingTopic(
-                "list the offsets of the topic " + topic,
-                () -> admin.listOffsets(question, options).all());
+        List<TopicPartition> asked = partitions(topic, partitions);
         Map<Integer, Long> offsets = new HashMap<>();
-        answer.forEach((partition, info) -> offsets.put(partition.partition(), info.offset()));
+        await(
+                        "list the offsets of the topic " + topic,
+                        deadline -> admin.topics()
+                                .offsets(asked, spec, IsolationLevel.READ_UNCOMMITTED, deadline)
+                                .all())
+                .forEach((partition, offset) -> offsets.put(partition.partition(), offset));
         return offsets;
+    }
+
+    static List<TopicPartition> partitions(String topic, int count) {
+        return IntStream.range(0, count)
+                .mapToObj(number -> new TopicPartition(topic, number))
+                .toList();
     }
 
     /**
@@ -208,6 +206,6 @@ final class LetterClients implements AutoCloseable {
         for (KafkaConsumer<byte[], byte[]> client : idle) {
             Utils.closeQuietly(() -> client.close(CloseOptions.timeout(Duration.ZERO)), "consumer");
         }
-        admin.close(Duration.ZERO);
+        admin.close();
     }
 }

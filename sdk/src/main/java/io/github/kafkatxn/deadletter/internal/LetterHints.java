@@ -127,9 +127,9 @@ final class LetterHints {
     /** {@return null if the brokers do not say} */
     private @Nullable GroupTopics group() {
         if (group == null && failure == null) {
-            Duration timeout = settings.timeout().compareTo(LONGEST_WAIT) < 0 ? settings.timeout() : LONGEST_WAIT;
             try {
-                group = GroupTopics.read(clients.admin, settings.group(), timeout);
+                group = GroupTopics.read(
+                        clients.admin, settings.group(), clients.deadline().within(LONGEST_WAIT));
             } catch (KafkaException e) {
                 failure = e;
             }

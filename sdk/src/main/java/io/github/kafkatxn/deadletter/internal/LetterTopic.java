@@ -2,10 +2,11 @@ package io.github.kafkatxn.deadletter.internal;
 
 import io.github.kafkatxn.deadletter.DeadLettersException.Kind;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.TopicPartition;
 
 /**
  * The dead-letter topic at the beginning of a call. The keys of the maps are partitions.
@@ -27,8 +28,9 @@ record LetterTopic(
                     "The dead-letter topic " + name + " does not exist. Check its name, or create it");
         }
         String group = settings.replayedByGroup();
-        Map<Integer, Long> committed = group == null ? Map.of() : committed(clients, group, name);
         int partitions = topic.partitions().size();
+        Map<Integer, Long> committed =
+                group == null ? Map.of() : committed(clients, group, LetterClients.partitions(name, partitions));
         Map<Integer, Long> ends = clients.offsets(name, partitions, OffsetSpec.latest());
         committed.forEach((partition, offset) -> {
             if (offset > ends.getOrDefault(partition, 0L)) {
@@ -46,15 +48,16 @@ record LetterTopic(
         return description.topicId().toString();
     }
 
-    private static Map<Integer, Long> committed(LetterClients clients, String group, String topic) {
-        var options = new ListConsumerGroupOffsetsOptions().requireStable(true);
-        var answer = clients.admin.listConsumerGroupOffsets(group, options).partitionsToOffsetAndMetadata();
+    private static Map<Integer, Long> committed(LetterClients clients, String group, List<TopicPartition> partitions) {
         Map<Integer, Long> offsets = new HashMap<>();
-        clients.get("fetch the offsets of the group " + group, answer).forEach((partition, offset) -> {
-            if (partition.topic().equals(topic) && offset != null) {
-                offsets.put(partition.partition(), offset.offset());
-            }
-        });
+        clients.await(
+                        "fetch the offsets of the group " + group,
+                        deadline -> clients.admin
+                                .groups()
+                                .stableOffsets(group, partitions, deadline)
+                                .all())
+                .forEach((partition, offset) ->
+                        offset.ifPresent(found -> offsets.put(partition.partition(), found.offset())));
         return offsets;
     }
 }

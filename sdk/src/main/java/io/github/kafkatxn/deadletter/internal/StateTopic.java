@@ -5,27 +5,23 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.github.kafkatxn.deadletter.DeadLettersException;
 import io.github.kafkatxn.deadletter.DeadLettersException.Kind;
 import io.github.kafkatxn.deadletter.internal.LetterState.Entry;
+import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.topic.LibraryTopic;
 import io.github.kafkatxn.internal.topic.TopicCreator;
 import io.github.kafkatxn.internal.topic.TopicFacts;
 import io.github.kafkatxn.internal.topic.TopicRole;
-import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.PreflightProblem;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
-import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
@@ -113,9 +109,9 @@ final class StateTopic {
 
     private boolean isIdKnown() {
         String id = settings.transactionalId(letters.id());
-        var answer = clients.admin.describeTransactions(Set.of(id)).description(id);
-        return clients.getUnless(TransactionalIdNotFoundException.class, "describe the transactional id " + id, answer)
-                != null;
+        var known =
+                clients.admin.transactions().describe(id, clients.deadline()).map(transaction -> true);
+        return clients.get("describe the transactional id " + id, known.orIf(Answer.Kind.MISSING, false));
     }
 
     private void open(boolean create) {
@@ -132,18 +128,17 @@ final class StateTopic {
 
     private void create(LibraryTopic topic) {
         try {
-            new TopicCreator(clients.admin, Deadline.in(settings.timeout())).create(topic);
+            new TopicCreator(clients.admin, clients.deadline()).create(topic);
         } catch (KafkaException e) {
             throw LetterFailures.ofClient("create the " + topic + " with one partition and cleanup.policy=compact", e);
         }
     }
 
     private void requireNeeds(LibraryTopic topic, TopicDescription described) {
-        ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, name);
-        Map<ConfigResource, Config> configs = clients.getForExistingTopic(
+        TopicFacts facts = clients.await(
                 "check cleanup.policy of the " + topic + " with DescribeConfigs",
-                () -> clients.admin.describeConfigs(Set.of(resource)).all());
-        List<PreflightProblem> found = topic.problems(new TopicFacts(described, configs.get(resource)), List.of());
+                deadline -> TopicFacts.withConfig(clients.admin, described, deadline));
+        List<PreflightProblem> found = topic.problems(facts, List.of());
         if (!found.isEmpty()) {
             throw LetterFailures.of(Kind.CONFIGURATION, found.get(0).message());
         }

@@ -68,7 +68,7 @@ public final class Answer<T> {
      */
     public T get() {
         if (!wait.until(future)) {
-            throw Wait.noAnswer();
+            throw wait.noAnswer();
         }
         try {
             return future.join();

@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import org.apache.kafka.common.KafkaException;
 
 /**
  * An {@link Answer} for each topic, partition or group of a question, in the order of the question. Thread-safe.
@@ -32,6 +35,11 @@ public final class Answers<K, V> {
         answers.forEach(action);
     }
 
+    /** {@return for each subject, the answer to a question that needs its value} Does not wait. */
+    public <U> Answers<K, U> then(BiFunction<K, V, Answer<U>> next) {
+        return new Answers<>(answers.keySet(), key -> of(key).then(value -> next.apply(key, value)), wait);
+    }
+
     /** {@return all values, or the first failure} Does not wait. */
     public Answer<Map<K, V>> all() {
         return settled().map(all -> unless());
@@ -41,6 +49,17 @@ public final class Answers<K, V> {
     public Map<K, V> unless(Answer.Kind... kinds) {
         Map<K, V> values = new LinkedHashMap<>();
         answers.forEach((key, answer) -> answer.unless(kinds).ifPresent(value -> values.put(key, value)));
+        return values;
+    }
+
+    /** {@return the values, without the answers whose failure matches} Waits, and throws any other failure. */
+    public Map<K, V> except(Predicate<KafkaException> leftOut) {
+        Map<K, V> values = new LinkedHashMap<>();
+        answers.forEach((key, answer) -> {
+            if (answer.failure().filter(leftOut).isEmpty()) {
+                values.put(key, answer.get());
+            }
+        });
         return values;
     }
 

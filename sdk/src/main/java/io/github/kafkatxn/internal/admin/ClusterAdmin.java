@@ -50,9 +50,7 @@ public final class ClusterAdmin implements AutoCloseable {
      * @throws KafkaException if the client cannot be created, as {@link Bootstrap#create} says
      */
     public static ClusterAdmin open(Map<String, Object> properties) {
-        ClusterAdmin admin = new ClusterAdmin(properties, waited -> false);
-        var unused = admin.requests.owner().client();
-        return admin;
+        return new ClusterAdmin(properties, waited -> false).connect();
     }
 
     /**
@@ -68,6 +66,17 @@ public final class ClusterAdmin implements AutoCloseable {
         // once until that metadata is due again, by default for 5 minutes.
         own.put(AdminClientConfig.METADATA_MAX_AGE_CONFIG, METADATA_MILLIS);
         return new ClusterAdmin(own, endsEarly);
+    }
+
+    /**
+     * Creates the client now, instead of at the first question.
+     *
+     * @return this instance
+     * @throws KafkaException if the client cannot be created, as {@link Bootstrap#create} says
+     */
+    public ClusterAdmin connect() {
+        var unused = requests.owner().client();
+        return this;
     }
 
     public TopicQueries topics() {
@@ -109,6 +118,11 @@ public final class ClusterAdmin implements AutoCloseable {
                         admin -> admin.describeFeatures(until(deadline, new DescribeFeaturesOptions()))
                                 .featureMetadata())
                 .map(Features::of);
+    }
+
+    /** {@return the result of another client, for which a thread waits as for the answers of this instance} */
+    public <T> Answer<T> answer(CompletableFuture<T> result, Deadline deadline) {
+        return new Answer<>(result, requests.waitUntil(deadline));
     }
 
     /**

@@ -120,14 +120,17 @@ public final class GroupQueries {
         });
     }
 
-    /** {@return the start offset and the lag of each partition that has a start offset} Needs kafka-clients 4.2. */
-    public Answer<Map<TopicPartition, SharePartitionOffsetInfo>> shareOffsets(String group, Deadline deadline) {
+    /**
+     * {@return the start offset and the lag of each partition; empty without a start offset} Needs kafka-clients 4.2.
+     */
+    public Answer<Map<TopicPartition, Optional<SharePartitionOffsetInfo>>> shareOffsets(
+            String group, Deadline deadline) {
         var options = until(deadline, new ListShareGroupOffsetsOptions());
         return requests.one(
                         deadline,
                         admin -> admin.listShareGroupOffsets(Map.of(group, new ListShareGroupOffsetsSpec()), options)
                                 .partitionsToOffsetInfo(group))
-                .map(GroupQueries::withoutNulls);
+                .map(offsets -> mapOf(offsets.keySet(), partition -> Optional.ofNullable(offsets.get(partition))));
     }
 
     /** {@return the partitions that a share group has read} Works with older versions of kafka-clients too. */
@@ -168,8 +171,8 @@ public final class GroupQueries {
                 .map(done -> changes);
     }
 
-    private static <V> Map<TopicPartition, V> withoutNulls(Map<TopicPartition, V> offsets) {
-        Map<TopicPartition, V> present = new HashMap<>(offsets);
+    private static Map<TopicPartition, OffsetAndMetadata> withoutNulls(Map<TopicPartition, OffsetAndMetadata> offsets) {
+        Map<TopicPartition, OffsetAndMetadata> present = new HashMap<>(offsets);
         present.values().removeIf(Objects::isNull);
         return present;
     }

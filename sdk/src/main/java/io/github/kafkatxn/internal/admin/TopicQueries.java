@@ -113,17 +113,13 @@ public final class TopicQueries {
         });
     }
 
-    /** {@return each request, once its topic is created} A broker may learn of the topic a little later. */
-    public Answers<String, NewTopic> create(Collection<NewTopic> topics, Deadline deadline) {
-        return requests.many(topics.stream().map(NewTopic::name).toList(), deadline, admin -> {
-            var responses = admin.createTopics(topics, until(deadline, new CreateTopicsOptions()))
-                    .values();
-            return topics.stream()
-                    .collect(Collectors.toMap(
-                            NewTopic::name,
-                            topic -> Objects.requireNonNull(responses.get(topic.name()))
-                                    .thenApply(done -> topic)));
-        });
+    /** {@return the request, once the topic is created} A broker may learn of the topic a little later. */
+    public Answer<NewTopic> create(NewTopic topic, Deadline deadline) {
+        return requests.one(
+                        deadline,
+                        admin -> admin.createTopics(Set.of(topic), until(deadline, new CreateTopicsOptions()))
+                                .all())
+                .map(done -> topic);
     }
 
     /** {@return the replication factor that the brokers would choose for this topic} Creates nothing. */

@@ -3,15 +3,18 @@ package io.github.kafkatxn.internal.admin;
 import static io.github.kafkatxn.internal.admin.Requests.mapOf;
 import static io.github.kafkatxn.internal.admin.Requests.until;
 
+import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.wire.Deadline;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.DescribeProducersOptions;
-import org.apache.kafka.clients.admin.DescribeProducersResult.PartitionProducerState;
 import org.apache.kafka.clients.admin.DescribeTransactionsOptions;
 import org.apache.kafka.clients.admin.FenceProducersOptions;
 import org.apache.kafka.clients.admin.ListTransactionsOptions;
@@ -48,6 +51,11 @@ public final class TransactionQueries {
         var options = new ListTransactionsOptions()
                 .filterStates(Set.of(TransactionState.ONGOING))
                 .filterOnTransactionalIdPattern(idPattern);
+        return list(options, deadline);
+    }
+
+    private Answer<Answers<Integer, Collection<TransactionListing>>> list(
+            ListTransactionsOptions options, Deadline deadline) {
         return requests.one(
                         deadline,
                         admin ->
@@ -55,27 +63,49 @@ public final class TransactionQueries {
                 .map(brokers -> requests.many(brokers.keySet(), deadline, admin -> brokers));
     }
 
-    /** {@return the transactional ids of those producers that the principal may describe} */
-    public Answer<Map<Long, String>> idsOf(Collection<Long> producerIds, Deadline deadline) {
-        var options = until(deadline, new ListTransactionsOptions().filterProducerIds(producerIds));
-        return requests.one(deadline, admin -> admin.listTransactions(options).all())
-                .map(listed -> listed.stream()
+    /** {@return the open transaction that begins at each offset; empty if there is none} */
+    public Answers<TopicPartition, Optional<OpenTransaction>> beginningAt(
+            Map<TopicPartition, Long> offsets, Deadline deadline) {
+        Map<TopicPartition, Long> starts = Map.copyOf(offsets);
+        var topics = new TopicQueries(requests).describeTopicsOf(starts.keySet(), deadline);
+        Answers<TopicPartition, Optional<ProducerState>> producers = new LeaderRequests(requests, topics, deadline)
+                .send(starts.keySet(), (admin, led) -> {
+                    var result = admin.describeProducers(led, until(deadline, new DescribeProducersOptions()));
+                    return mapOf(
+                            led,
+                            partition -> result.partitionResult(partition)
+                                    .thenApply(state -> state.activeProducers().stream()
+                                            .filter(producer -> producer.currentTransactionStartOffset()
+                                                    .equals(OptionalLong.of(starts.getOrDefault(partition, -1L))))
+                                            .findAny()));
+                });
+        Answer<Map<Long, String>> ids = producers
+                .settled()
+                .then(all -> idsOf(
+                        all.values().values().stream()
+                                .flatMap(Optional::stream)
+                                .map(ProducerState::producerId)
+                                .toList(),
+                        deadline));
+        return producers.then(
+                (partition, found) -> ids.map(all -> found.map(producer -> OpenTransaction.of(producer, all))));
+    }
+
+    /** {@return the ids that the coordinators name within half of the remaining time} One of them may be down. */
+    private Answer<Map<Long, String>> idsOf(List<Long> producerIds, Deadline deadline) {
+        if (producerIds.isEmpty()) {
+            return new Answer<>(CompletableFuture.completedFuture(Map.of()), requests.waitUntil(deadline));
+        }
+        Deadline half = Deadline.in(deadline.remaining().dividedBy(2));
+        return list(new ListTransactionsOptions().filterProducerIds(producerIds), half)
+                .then(Answers::settled)
+                .map(brokers -> brokers.values().values().stream()
+                        .flatMap(Collection::stream)
                         .collect(Collectors.toMap(
                                 TransactionListing::producerId,
                                 TransactionListing::transactionalId,
-                                (first, second) -> first)));
-    }
-
-    /** {@return the active producers of each partition; at once {@code UNAVAILABLE} for one without a leader} */
-    public Answers<TopicPartition, List<ProducerState>> producers(
-            Collection<TopicPartition> partitions, Deadline deadline) {
-        var topics = new TopicQueries(requests).describeTopicsOf(partitions, deadline);
-        return new LeaderRequests(requests, topics, deadline).send(partitions, (admin, led) -> {
-            var result = admin.describeProducers(led, until(deadline, new DescribeProducersOptions()));
-            return mapOf(
-                    led,
-                    partition -> result.partitionResult(partition).thenApply(PartitionProducerState::activeProducers));
-        });
+                                (first, second) -> first)))
+                .orIf(Kind.UNAVAILABLE, Map.of());
     }
 
     /**

@@ -36,10 +36,14 @@ record Wait(Deadline deadline, Predicate<Duration> endsEarly) {
                 || endsEarly.test(Duration.ofNanos(System.nanoTime() - deadline.startNanos()));
     }
 
-    static TimeoutException noAnswer() {
+    TimeoutException noAnswer() {
         return Thread.currentThread().isInterrupted()
                 ? new TimeoutException(
                         "the thread was interrupted before a broker answered", new InterruptedException())
-                : new TimeoutException("no broker has answered in time");
+                : new TimeoutException(
+                        deadline.hasPassed()
+                                ? "no broker has answered within "
+                                        + deadline.limit().toMillis() + " ms"
+                                : "no broker has answered in time");
     }
 }

@@ -5,7 +5,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 import javax.security.auth.login.LoginException;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
@@ -20,8 +19,6 @@ public final class Bootstrap {
 
     /** The client has no exception class for this case, only this text at the beginning of the message. */
     private static final String UNRESOLVED = "No resolvable bootstrap urls";
-
-    private static final int ADMIN_METADATA_MILLIS = 10_000;
 
     private Bootstrap() {}
 
@@ -56,16 +53,6 @@ public final class Bootstrap {
             }
             throw e;
         }
-    }
-
-    /**
-     * Creates an admin client that outlives a refused login, such as one with an expired token. After a refused request
-     * for metadata, Kafka's client fails each call at once until that metadata is due again, by default for 5 minutes.
-     */
-    public static Admin createLastingAdmin(Map<String, Object> properties) {
-        Map<String, Object> own = new HashMap<>(properties);
-        own.put(AdminClientConfig.METADATA_MAX_AGE_CONFIG, ADMIN_METADATA_MILLIS);
-        return Admin.create(own);
     }
 
     /**

@@ -2,18 +2,24 @@ package io.github.kafkatxn.internal.topic;
 
 import static org.apache.kafka.common.config.TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG;
 
+import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.Answer.Kind;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.wire.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.AuthorizationException;
@@ -21,7 +27,7 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.TopicExistsException;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,47 +37,70 @@ import org.slf4j.LoggerFactory;
  */
 public final class TopicCreator {
     private static final Logger LOG = LoggerFactory.getLogger(TopicCreator.class);
-    private static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
     private static final Duration LONGEST_WAIT_FOR_SOURCE = Duration.ofSeconds(2);
     private static final int SAFE_REPLICAS = 3;
 
-    private final Admin admin;
-    private final Deadline deadline;
-    private final Responses responses;
+    /** The topics that the brokers have described for this instance. */
+    private final Map<String, TopicFacts> known = new HashMap<>();
 
-    public TopicCreator(Admin admin, Deadline deadline) {
+    /** The topics that were missing, and that some brokers may not know yet. */
+    private final Set<String> fresh = new HashSet<>();
+
+    private @Nullable Integer brokers;
+
+    private final ClusterAdmin admin;
+    private final Deadline deadline;
+
+    public TopicCreator(ClusterAdmin admin, Deadline deadline) {
         this.admin = admin;
         this.deadline = deadline;
-        this.responses = Responses.until(deadline);
     }
 
     /**
-     * Needs no permission to create a topic that exists. Waits until a broker describes a new topic.
+     * Creates the missing topics in their order, and waits until a broker describes them. Needs no permission to create
+     * a topic that exists. Each new topic has a request of its own, because a controller refuses a large one.
      *
-     * @return whether the topic was missing
+     * @param onMissing receives each topic that was missing, as soon as it exists
+     * @param onFailure returns the exception to throw for a topic
      */
-    public boolean createIfMissing(LibraryTopic topic) {
-        boolean missing = !exists(topic.name());
-        if (missing) {
+    public void createMissing(
+            List<LibraryTopic> topics,
+            Consumer<LibraryTopic> onMissing,
+            BiFunction<LibraryTopic, KafkaException, KafkaException> onFailure) {
+        var described =
+                admin.topics().describe(topics.stream().map(LibraryTopic::name).toList(), deadline);
+        List<LibraryTopic> missing = new ArrayList<>();
+        forEach(topics, onFailure, topic -> {
+            if (described.of(topic.name()).unless(Kind.MISSING).isEmpty()) {
+                missing.add(topic);
+            }
+        });
+        fetchAtOnce(missing.stream().flatMap(topic -> topic.sources().stream()).toList());
+        forEach(missing, onFailure, topic -> {
             create(topic);
-            onceKnown(topic.name(), deadline.remaining());
-        }
-        return missing;
+            fresh.add(topic.name());
+            onMissing.accept(topic);
+        });
+        fetchAtOnce(fresh);
+        forEach(missing, onFailure, topic -> onceKnown(topic.name()));
     }
 
-    private boolean exists(String name) {
-        try {
-            TopicFacts.describe(admin, name, responses);
-            return true;
-        } catch (UnknownTopicOrPartitionException e) {
-            return false;
+    private static void forEach(
+            List<LibraryTopic> topics,
+            BiFunction<LibraryTopic, KafkaException, KafkaException> onFailure,
+            Consumer<LibraryTopic> step) {
+        for (LibraryTopic topic : topics) {
+            try {
+                step.accept(topic);
+            } catch (KafkaException e) {
+                throw onFailure.apply(topic, e);
+            }
         }
     }
 
     /** {@return false if another client has created the topic first} */
     public boolean create(LibraryTopic topic) {
-        List<TopicFacts> sources = new ArrayList<>();
-        topic.sources().forEach(source -> sources.add(onceKnown(source, LONGEST_WAIT_FOR_SOURCE)));
+        List<TopicFacts> sources = topic.sources().stream().map(this::onceKnown).toList();
         int partitions = topic.role().partitions == TopicRole.Partitions.ONE
                 ? 1
                 : sources.stream().mapToInt(TopicFacts::partitions).max().orElse(1);
@@ -99,8 +128,9 @@ public final class TopicCreator {
             Map<String, String> settings = new TreeMap<>(needed);
             settings.putAll(tuning);
             try {
-                responses.get(
-                        admin.createTopics(Set.of(request.configs(settings))).all());
+                var unused = admin.topics()
+                        .create(request.configs(settings), deadline)
+                        .get();
                 LOG.info(
                         "Created the {} with {} partitions, {} replicas and {}",
                         topic,
@@ -132,15 +162,19 @@ public final class TopicCreator {
                 .mapToInt(TopicFacts::replicas)
                 .max()
                 .orElseGet(() -> defaultReplicas(topic.name(), settings));
-        boolean more = usual < SAFE_REPLICAS
-                && responses.get(admin.describeCluster().nodes()).size() >= SAFE_REPLICAS;
-        return more ? SAFE_REPLICAS : usual;
+        return usual < SAFE_REPLICAS && brokers() >= SAFE_REPLICAS ? SAFE_REPLICAS : usual;
+    }
+
+    private int brokers() {
+        if (brokers == null) {
+            brokers = admin.brokers(deadline).get().size();
+        }
+        return brokers;
     }
 
     private int defaultReplicas(String name, Map<String, String> settings) {
         NewTopic trial = new NewTopic(name, Optional.of(1), Optional.empty()).configs(settings);
-        return responses.get(admin.createTopics(Set.of(trial), new CreateTopicsOptions().validateOnly(true))
-                .replicationFactor(name));
+        return admin.topics().defaultReplicas(trial, deadline).get();
     }
 
     private static long inSyncReplicas(int replicas, List<TopicFacts> sources) {
@@ -150,18 +184,17 @@ public final class TopicCreator {
         return Math.min(replicas, ofSources);
     }
 
+    /** Spares {@link #onceKnown} a question for each topic that the brokers know now. */
+    private void fetchAtOnce(Collection<String> topics) {
+        known.putAll(TopicFacts.fetch(admin, Set.copyOf(topics), deadline).values());
+    }
+
     /** A broker learns of a new topic a little after the controller. */
-    private TopicFacts onceKnown(String topic, Duration longestWait) {
-        Deadline last = deadline.within(longestWait);
-        while (true) {
-            try {
-                return TopicFacts.fetch(admin, topic, responses);
-            } catch (UnknownTopicOrPartitionException e) {
-                if (last.remaining().compareTo(CHECK_INTERVAL) <= 0) {
-                    throw e;
-                }
-                LockSupport.parkNanos(CHECK_INTERVAL.toNanos());
-            }
-        }
+    private TopicFacts onceKnown(String topic) {
+        Deadline last = fresh.contains(topic) ? deadline : deadline.within(LONGEST_WAIT_FOR_SOURCE);
+        Supplier<Answer<TopicFacts>> question =
+                () -> TopicFacts.fetch(admin, Set.of(topic), deadline).of(topic);
+        return known.computeIfAbsent(
+                topic, name -> admin.repeat(last, question, Kind.MISSING).get());
     }
 }

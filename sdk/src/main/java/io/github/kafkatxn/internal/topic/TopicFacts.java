@@ -1,46 +1,39 @@
 package io.github.kafkatxn.internal.topic;
 
-import java.util.Objects;
+import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.Answer.Kind;
+import io.github.kafkatxn.internal.admin.Answers;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.wire.Deadline;
+import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.TopicDescription;
-import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.errors.AuthorizationException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An existing topic, as the brokers describe it.
  *
- * @param config null if the principal may not read the settings
+ * @param config the settings; {@code NOT_ALLOWED} or {@code NOT_SUPPORTED} if the brokers withhold them
  */
-public record TopicFacts(
-        TopicDescription description, @Nullable Config config) {
+public record TopicFacts(TopicDescription description, Answer<Config> config) {
 
-    /**
-     * Asks the brokers.
-     *
-     * @throws KafkaException if the topic does not exist, the principal may not describe it, or no broker answers
-     */
-    public static TopicFacts fetch(Admin admin, String name, Responses responses) {
-        ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, name);
-        var configs = admin.describeConfigs(Set.of(resource)).all();
-        TopicDescription description = describe(admin, name, responses);
-        try {
-            return new TopicFacts(description, responses.get(configs).get(resource));
-        } catch (AuthorizationException e) {
-            return new TopicFacts(description, null);
-        }
+    /** Asks for the description and the settings of each topic, with one question for each of the two. */
+    public static Answers<String, TopicFacts> fetch(ClusterAdmin admin, Collection<String> topics, Deadline deadline) {
+        Answers<String, Config> configs = admin.topics().configs(topics, deadline);
+        return admin.topics().describe(topics, deadline).then((name, description) -> {
+            Answer<Config> config = configs.of(name);
+            TopicFacts facts = new TopicFacts(description, config);
+            return config.map(settings -> facts).orIf(Kind.NOT_ALLOWED, facts).orIf(Kind.NOT_SUPPORTED, facts);
+        });
     }
 
-    /** Like {@link #fetch}, without the settings. */
-    public static TopicDescription describe(Admin admin, String name, Responses responses) {
-        return Objects.requireNonNull(responses
-                .get(admin.describeTopics(Set.of(name)).allTopicNames())
-                .get(name));
+    /** Asks for the settings of a described topic. The answer fails if the brokers withhold them. */
+    public static Answer<TopicFacts> withConfig(ClusterAdmin admin, TopicDescription topic, Deadline deadline) {
+        Answer<Config> config =
+                admin.topics().configs(List.of(topic.name()), deadline).of(topic.name());
+        return config.map(settings -> new TopicFacts(topic, config));
     }
 
     String name() {
@@ -60,10 +53,7 @@ public record TopicFacts(
     }
 
     Optional<String> setting(String name) {
-        return Optional.ofNullable(config)
-                .map(all -> all.get(name))
-                .map(ConfigEntry::value)
-                .map(String::trim);
+        return config.value().map(all -> all.get(name)).map(ConfigEntry::value).map(String::trim);
     }
 
     Optional<Long> number(String name) {

@@ -11,16 +11,17 @@ import io.github.kafkatxn.contract.support.KafkaTarget;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
 import io.github.kafkatxn.contract.support.ProcessorFixture;
-import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.processor.Processor;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -28,7 +29,6 @@ import java.util.function.BooleanSupplier;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.auth.login.AppConfigurationEntry;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerToken;
@@ -137,10 +137,10 @@ class ReauthenticationTest extends ProcessorFixture {
 
     /** A processor rarely uses its admin client at this moment, but it needs the client for each new assignment. */
     @Test
-    void anAdminClientAnswersAgainWhenTheTokenServiceIsBack() throws InterruptedException {
+    void anAdminClientAnswersAgainWhenTheTokenServiceIsBack() {
         Map<String, Object> properties = new HashMap<>(target.clientConfig());
         properties.putAll(LOGIN);
-        try (Admin admin = Bootstrap.createLastingAdmin(properties)) {
+        try (ClusterAdmin admin = ClusterAdmin.lasting(properties, waited -> false)) {
             eventually("an answer").until(() -> answers(admin));
 
             SERVICE_IS_AWAY.set(true);
@@ -158,12 +158,8 @@ class ReauthenticationTest extends ProcessorFixture {
         }
     }
 
-    private static boolean answers(Admin admin) throws InterruptedException {
-        try {
-            return !admin.describeCluster().nodes().get().isEmpty();
-        } catch (ExecutionException e) {
-            return false;
-        }
+    private static boolean answers(ClusterAdmin admin) {
+        return admin.brokers(Deadline.in(Duration.ofSeconds(60))).value().isPresent();
     }
 
     private void feedUntil(Processor processor, Topics topics, BooleanSupplier condition) {

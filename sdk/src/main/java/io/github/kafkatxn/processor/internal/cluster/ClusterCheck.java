@@ -1,10 +1,13 @@
 package io.github.kafkatxn.processor.internal.cluster;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.kafkatxn.internal.admin.Features;
 import io.github.kafkatxn.processor.Guarantee;
 import io.github.kafkatxn.processor.internal.core.MissingTopicException;
-import io.github.kafkatxn.processor.internal.preflight.ClusterIds;
-import io.github.kafkatxn.processor.internal.preflight.GroupTopics;
+import io.github.kafkatxn.processor.internal.preflight.CheckRun;
+import io.github.kafkatxn.processor.internal.preflight.Findings;
+import io.github.kafkatxn.processor.internal.preflight.Needs;
+import io.github.kafkatxn.processor.internal.preflight.ShareChecks;
 import io.github.kafkatxn.processor.internal.preflight.ShareGroupConfig;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.Clock;
@@ -15,29 +18,23 @@ import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.PreflightProblem;
-import io.github.kafkatxn.result.PreflightProblem.Severity;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnException;
-import io.github.kafkatxn.share.internal.ShareCapability;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
-import org.apache.kafka.clients.admin.FinalizedVersionRange;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigException;
-import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Checks before the start that all clients use one cluster, that the topics exist and are safe, and that the cluster
- * supports what a share group needs. Keeps the latest settings of that group. All lanes of a processor share it.
- * Thread-safe.
+ * Runs the {@link Check}s at the start, and keeps what they have found: the guarantee, and the latest settings of a
+ * share group. All lanes of a processor share it. Thread-safe.
  */
 public final class ClusterCheck {
 
@@ -58,8 +55,7 @@ public final class ClusterCheck {
     private final AdminQueries cluster;
     private final Clock clock;
     private final PatternStart patternStart;
-    private final GroupTopics topics;
-    private final StartTopicCheck topicCheck;
+    private final StartWarnings warnings;
 
     private final Runnable lastCheck;
 
@@ -70,8 +66,7 @@ public final class ClusterCheck {
         this.cluster = cluster;
         this.clock = clock;
         this.patternStart = new PatternStart(cluster);
-        this.topics = ProcessorTopics.of(settings, Set.of());
-        this.topicCheck = new StartTopicCheck(settings, topics, cluster, stop);
+        this.warnings = new StartWarnings(settings, stop);
         this.group = new ShareGroupConfig(settings.groupId, Map.of());
     }
 
@@ -86,18 +81,16 @@ public final class ClusterCheck {
             return null;
         }
         try {
-            ClusterIds.mismatch(
-                            cluster.client(), settings.consumerProperties, settings.producer.properties(), cluster::get)
-                    .ifPresent(problem -> {
-                        throw new ConfigException(problem);
-                    });
-            requireTopics();
-            topicCheck.refuseErrors();
+            Needs needs = ProcessorTopics.needs(settings, Set.of(), List.of());
+            var run = new CheckRun(cluster.admin(), settings.consumerProperties, needs, cluster::deadline, () -> false);
+            Findings findings = requireStart(run);
+            run.requiredTopics().values().values().forEach(cluster::noteId);
             patternStart.await(lane);
-            Guarantee found = settings.shareGroup ? shareGuarantee() : Guarantee.EXACTLY_ONCE;
+            Guarantee found = settings.shareGroup ? shareGuarantee(run, findings) : Guarantee.EXACTLY_ONCE;
             lastCheck.run();
             guarantee = found;
-            topicCheck.logWarnings();
+            findings.logEach(LOG, settings.name);
+            warnings.log();
             return null;
         } catch (KafkaException e) {
             return e.getCause() instanceof TxnException failed
@@ -106,32 +99,23 @@ public final class ClusterCheck {
         }
     }
 
+    /** A deployment may create a topic a little after it has started the processor. */
     @GuardedBy("this")
-    private void requireTopics() {
+    private Findings requireStart(CheckRun run) {
         firstCheck = firstCheck == 0 ? clock.nanos() : firstCheck;
-        Map<String, String> remedies = new LinkedHashMap<>();
-        topics.inputs()
-                .forEach(input -> remedies.put(
-                        input, "The input topic " + input + " does not exist. Create it, or correct the name"));
-        topics.libraryTopics().stream()
-                .filter(topic -> !topic.role().isCreatedOnDemand())
-                .forEach(topic -> remedies.put(
-                        topic.name(),
-                        "The " + topic + " does not exist. Create it, or correct the name."
-                                + " createTopics() creates it with safe settings (Spring Boot: create-topics=true)"));
-        String missing = cluster.missingTopic(remedies.keySet());
-        if (missing != null) {
-            String message = remedies.get(missing);
+        try {
+            return run.requireStart();
+        } catch (CheckRun.MissingTopic e) {
             throw MissingTopicException.isTooLate(Duration.ofNanos(clock.nanos() - firstCheck), settings.giveUpAfter)
-                    ? new ConfigException(message)
+                    ? new ConfigException(e.getMessage())
                     : new UnknownTopicOrPartitionException(
-                            message + ". The processor waits up to one minute for the topic");
+                            e.getMessage() + ". The processor waits up to one minute for the topic");
         }
     }
 
     /** Ends the part of the check that can outlast the start. Call it after the lanes have ended. */
     public void close() {
-        topicCheck.close();
+        warnings.close();
         patternStart.close();
     }
 
@@ -145,73 +129,16 @@ public final class ClusterCheck {
         return group;
     }
 
-    private Guarantee shareGuarantee() {
-        Map<String, FinalizedVersionRange> features = cluster.get(
-                        cluster.client().describeFeatures().featureMetadata())
-                .finalizedFeatures();
-        int share = level(features, "share.version");
-        int transaction = level(features, "transaction.version");
+    private Guarantee shareGuarantee(CheckRun run, Findings findings) {
+        Features features = run.features().get();
         featuresReported(features);
-        if (share < 1) {
-            throw new ConfigException("the cluster does not support share groups (KIP-932): share.version is " + share
-                    + ". Set it to 1 or higher with kafka-features.sh");
-        }
-        String missing = settings.hasLedger()
-                ? null
-                : ShareCapability.missing(features.keySet())
-                        .orElse(transaction < 2 ? "transaction.version 2 (it is " + transaction + ")" : null);
-        if (missing != null && !settings.atLeastOnce) {
-            throw new ConfigException("the cluster cannot include share acknowledgements in a transaction"
-                    + " (KIP-1289), because it does not have " + missing
-                    + ". For exactly-once with a ledger, call ledgerTopicPrefix(prefix) (Spring Boot:"
-                    + " ledger-topic-prefix). If duplicate outputs are acceptable, call atLeastOnce() (Spring Boot:"
-                    + " at-least-once=true)");
-        }
-        checkGroup();
-        if (missing != null) {
-            LOG.warn(
-                    "{}: the guarantee is at-least-once, because the cluster does not have {}. If an"
-                            + " acknowledgement fails, the outputs of its record exist twice",
-                    settings.name,
-                    missing);
-        }
-        return missing == null ? Guarantee.EXACTLY_ONCE : Guarantee.AT_LEAST_ONCE;
-    }
-
-    private static int level(Map<String, FinalizedVersionRange> features, String name) {
-        FinalizedVersionRange range = features.get(name);
-        return range == null ? 0 : range.maxVersionLevel();
-    }
-
-    /**
-     * Checks the configuration of the share group. If the principal may not read it, the processor logs a warning and
-     * starts, unless it has a replay topic.
-     */
-    private void checkGroup() {
-        ShareGroupConfig reported;
-        try {
-            reported = cluster.get(ShareGroupConfig.describe(cluster.client(), settings.groupId));
-        } catch (KafkaException e) {
-            if (settings.replayTopic != null) {
-                throw e instanceof AuthorizationException
-                        ? new ConfigException(
-                                ShareGroupConfig.cannotCheckReplayTopic(settings.groupId, settings.replayTopic))
-                        : e;
-            }
-            LOG.warn(
-                    "{}: cannot read the configuration of the share group {}, so the processor does not check the"
-                            + " settings of the group (see the guide share-groups.md): {}",
-                    settings.name,
-                    settings.groupId,
-                    e.getMessage());
-            return;
-        }
-        for (PreflightProblem problem : reported.problems(settings.maxDeliveries, settings.replayTopic)) {
-            if (problem.severity() == Severity.ERROR) {
-                throw new ConfigException(problem.message());
-            }
-        }
-        groupReported(reported);
+        run.shareGroup().value().ifPresent(reported -> group = reported);
+        groupProblems.set(findings.problems());
+        Optional<String> missing = ShareChecks.missingForExactlyOnce(features, settings.hasLedger());
+        missing.ifPresent(
+                feature -> findings.addWarning("the guarantee is at-least-once, because the cluster does not have "
+                        + feature + ". If an acknowledgement fails, the outputs of its record exist twice"));
+        return missing.isEmpty() ? Guarantee.EXACTLY_ONCE : Guarantee.AT_LEAST_ONCE;
     }
 
     /** A broker has reported the settings of the share group. The lanes follow them. Logs each new problem. */
@@ -225,8 +152,8 @@ public final class ClusterCheck {
     }
 
     /** A broker has reported the features of the cluster, which an upgrade can change. */
-    public void featuresReported(Map<String, FinalizedVersionRange> features) {
-        if (level(features, "metadata.version") >= METADATA_VERSION_4_2) {
+    public void featuresReported(Features features) {
+        if (features.level("metadata.version") >= METADATA_VERSION_4_2) {
             canLimitAcquiredRecords = true;
         }
     }

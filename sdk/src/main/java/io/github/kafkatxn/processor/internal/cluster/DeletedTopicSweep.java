@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.cluster;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.processor.internal.rules.DeletedTopics;
 import io.github.kafkatxn.processor.internal.settings.InputTopics;
 import java.util.List;
@@ -9,7 +10,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.apache.kafka.clients.admin.Admin;
 
 /**
  * Removes the state of deleted input and output topics from all parts of a processor with a pattern, whose topics come
@@ -22,11 +22,11 @@ public final class DeletedTopicSweep {
     private final List<Consumer<String>> parts = new CopyOnWriteArrayList<>();
     private final AtomicBoolean asking = new AtomicBoolean();
     private final InputTopics inputs;
-    private final Supplier<Admin> admin;
+    private final Supplier<Answer<Set<String>>> allTopics;
 
-    DeletedTopicSweep(InputTopics inputs, Supplier<Admin> admin) {
+    DeletedTopicSweep(InputTopics inputs, Supplier<Answer<Set<String>>> allTopics) {
         this.inputs = inputs;
-        this.admin = admin;
+        this.allTopics = allTopics;
     }
 
     /** Adds a part that keeps state for each topic. The thread of the admin client calls it, so it must not block. */
@@ -43,13 +43,8 @@ public final class DeletedTopicSweep {
         synchronized (this) {
             topics.seen(assigned);
         }
-        Admin client = admin.get();
         if (asking.compareAndSet(false, true)) {
-            client.listTopics()
-                    .names()
-                    .toCompletionStage()
-                    .thenAccept(this::sweep)
-                    .whenComplete((done, failure) -> asking.set(false));
+            allTopics.get().future().thenAccept(this::sweep).whenComplete((done, failure) -> asking.set(false));
         }
     }
 

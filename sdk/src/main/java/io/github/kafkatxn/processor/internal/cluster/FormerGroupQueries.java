@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.cluster;
 
-import io.github.kafkatxn.internal.failure.Causes;
+import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.processor.internal.rules.RetryOwnership;
 import io.github.kafkatxn.processor.internal.rules.RetryOwnership.FormerGroups;
 import io.github.kafkatxn.processor.internal.shell.Clock;
@@ -12,19 +13,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.GroupListing;
-import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
-import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.GroupAuthorizationException;
-import org.apache.kafka.common.errors.GroupIdNotFoundException;
-import org.apache.kafka.common.errors.UnstableOffsetCommitException;
 
 /**
  * Asks the brokers how far the former groups have processed a partition, and whether they still read it. Never waits.
@@ -49,16 +43,15 @@ public final class FormerGroupQueries {
      * After two renamings, the second group can have finished the records of the first one.
      */
     public CompletableFuture<FormerGroups> report(TopicPartition partition, Set<String> named) {
-        Admin admin = cluster.client();
-        return admin.listGroups()
-                .all()
-                .toCompletionStage()
-                .thenCompose(listed -> report(admin, partition, named, listed))
-                .toCompletableFuture();
+        return cluster.admin()
+                .groups()
+                .list(cluster.deadline())
+                .future()
+                .thenCompose(listed -> report(partition, named, listed));
     }
 
     private CompletableFuture<FormerGroups> report(
-            Admin admin, TopicPartition partition, Set<String> named, Collection<GroupListing> listed) {
+            TopicPartition partition, Set<String> named, Collection<GroupListing> listed) {
         Set<String> groups = new HashSet<>(named);
         Set<String> shareGroups = new HashSet<>();
         for (GroupListing listing : listed) {
@@ -72,13 +65,10 @@ public final class FormerGroupQueries {
         Map<String, CompletableFuture<Progress>> answers = new HashMap<>();
         for (String group : groups) {
             if (!shareGroups.contains(group)) {
-                CompletionStage<Progress> answer = progress(admin, group, partition);
+                Answer<Progress> answer = progress(group, partition);
                 answers.put(
                         group,
-                        (named.contains(group)
-                                        ? answer
-                                        : orElse(answer, GroupAuthorizationException.class, Progress.NONE))
-                                .toCompletableFuture());
+                        (named.contains(group) ? answer : answer.orIf(Kind.NOT_ALLOWED, Progress.NONE)).future());
             }
         }
         return CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
@@ -97,14 +87,15 @@ public final class FormerGroupQueries {
     }
 
     /** Asks for the members first. Otherwise a member could commit and leave between the two requests. */
-    private static CompletionStage<Progress> progress(Admin admin, String group, TopicPartition partition) {
-        CompletionStage<Boolean> reads = admin.describeConsumerGroups(List.of(group))
-                .all()
-                .toCompletionStage()
-                .thenApply(all -> all.values().stream().anyMatch(each -> reads(each, partition)));
-        return orElse(reads, GroupIdNotFoundException.class, false)
-                .thenCompose(isReader ->
-                        committed(admin, group, partition).thenApply(offset -> new Progress(isReader, offset)));
+    private Answer<Progress> progress(String group, TopicPartition partition) {
+        var groups = cluster.admin().groups();
+        return groups.describe(group, false, cluster.deadline())
+                .map(description -> reads(description, partition))
+                .orIf(Kind.MISSING, false)
+                .then(reads -> groups.stableOffsets(group, List.of(partition), cluster.deadline())
+                        .of(partition)
+                        .map(offset -> new Progress(
+                                reads, offset.map(OffsetAndMetadata::offset).orElse(-1L))));
     }
 
     /** During a rebalance, any member may receive the partition. */
@@ -112,26 +103,5 @@ public final class FormerGroupQueries {
         return group.members().stream()
                 .anyMatch(member -> group.groupState() != GroupState.STABLE
                         || member.assignment().topicPartitions().contains(partition));
-    }
-
-    private static CompletionStage<Long> committed(Admin admin, String group, TopicPartition partition) {
-        var spec = Map.of(group, new ListConsumerGroupOffsetsSpec().topicPartitions(List.of(partition)));
-        return admin.listConsumerGroupOffsets(spec, new ListConsumerGroupOffsetsOptions().requireStable(true))
-                .partitionsToOffsetAndMetadata(group)
-                .toCompletionStage()
-                .thenApply(offsets -> {
-                    // The admin client leaves out a partition whose offset is in an open transaction.
-                    if (!offsets.containsKey(partition)) {
-                        throw new UnstableOffsetCommitException("the group " + group + " has an open transaction");
-                    }
-                    OffsetAndMetadata offset = offsets.get(partition);
-                    return offset == null ? -1 : offset.offset();
-                });
-    }
-
-    private static <T> CompletionStage<T> orElse(CompletionStage<T> answer, Class<? extends Throwable> error, T value) {
-        return answer.exceptionallyCompose(failure -> Causes.of(failure).anyMatch(error::isInstance)
-                ? CompletableFuture.completedFuture(value)
-                : CompletableFuture.failedFuture(failure));
     }
 }

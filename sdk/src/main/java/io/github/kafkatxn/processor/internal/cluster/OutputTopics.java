@@ -270,7 +270,7 @@ public final class OutputTopics implements AutoCloseable {
     private void requireExists(String topic, @Nullable Throwable cause) {
         boolean exists;
         try {
-            exists = cluster.missingTopic(Set.of(topic)) == null;
+            exists = cluster.exists(topic);
         } catch (TopicAuthorizationException e) {
             // partitionsFor will fail with the same error, and its caller decides whether to stop.
             exists = true;

@@ -1,8 +1,7 @@
 package io.github.kafkatxn.processor.internal.cluster;
 
-import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.failure.Causes;
-import io.github.kafkatxn.internal.topic.Responses;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.processor.internal.settings.InputTopics;
 import io.github.kafkatxn.processor.internal.settings.Settings;
@@ -10,11 +9,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
 
 /**
@@ -46,12 +43,9 @@ public record PatternCheck(Set<String> matches, List<String> warnings) {
 
     private static Set<String> list(Settings settings, Duration timeout) {
         Deadline deadline = Deadline.in(timeout);
-        Map<String, Object> properties = settings.adminProperties(settings.name + "/pattern-check", timeout);
-        Admin admin = Bootstrap.create(properties, () -> Admin.create(properties));
-        try {
-            return ProcessorTopics.matches(settings, admin, Responses.until(deadline));
-        } finally {
-            admin.close(Duration.ZERO);
+        try (ClusterAdmin admin =
+                ClusterAdmin.open(settings.adminProperties(settings.name + "/pattern-check", timeout))) {
+            return ProcessorTopics.matches(settings, admin, deadline);
         }
     }
 

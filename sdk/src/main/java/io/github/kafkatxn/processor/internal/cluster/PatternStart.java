@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.cluster;
 
+import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.processor.internal.settings.OffsetReset;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
@@ -14,7 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.FutureTask;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
@@ -23,7 +24,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +46,7 @@ final class PatternStart {
     /** The producers 0 and 1 belong to the commit loops. */
     private static final int PRODUCER = 2;
 
-    private @Nullable FutureTask<Void> attempt;
+    private @Nullable CompletableFuture<Void> attempt;
     private volatile @Nullable Thread thread;
     private final AdminQueries cluster;
 
@@ -63,11 +63,11 @@ final class PatternStart {
         if (!lane.settings.inputs.hasPatterns()) {
             return;
         }
-        FutureTask<Void> running = attempt;
+        CompletableFuture<Void> running = attempt;
         if (running == null) {
-            running = new FutureTask<>(() -> run(lane), null);
+            running = CompletableFuture.runAsync(
+                    () -> run(lane), task -> thread = LaneContext.daemon("kafka-txn-first-start " + lane, task));
             attempt = running;
-            thread = LaneContext.daemon("kafka-txn-first-start " + lane, running);
         }
         try {
             cluster.get(running);
@@ -77,7 +77,7 @@ final class PatternStart {
     }
 
     private void run(LaneContext lane) {
-        Set<String> topics = ProcessorTopics.matches(lane.settings, cluster.client(), cluster);
+        Set<String> topics = ProcessorTopics.matches(lane.settings, cluster.admin(), cluster.deadline());
         PatternCheck.unmatched(lane.settings.inputs, topics).forEach(warning -> LOG.warn("{}: {}", lane, warning));
         if (lane.settings.offsetReset.isEarliest() || !isNew(lane.settings.groupId)) {
             return;
@@ -96,33 +96,26 @@ final class PatternStart {
 
     /** Asks for the members first. A member that leaves between the two requests has left its offsets. */
     private boolean isNew(String group) {
-        return !hasMembers(group)
-                && cluster
-                        .get(cluster.client().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
-                        .values()
-                        .stream()
-                        .allMatch(Objects::isNull);
-    }
-
-    private boolean hasMembers(String group) {
-        try {
-            return cluster
-                    .get(cluster.client().describeConsumerGroups(Set.of(group)).all())
-                    .values()
-                    .stream()
-                    .anyMatch(description -> !description.members().isEmpty());
-        } catch (GroupIdNotFoundException e) {
-            return false;
-        }
+        var groups = cluster.admin().groups();
+        return groups.describe(group, false, cluster.deadline()).unless(Kind.MISSING).stream()
+                        .allMatch(description -> description.members().isEmpty())
+                && groups.offsets(group, cluster.deadline()).get().isEmpty();
     }
 
     private void commitStartOffsets(LaneContext lane, Set<String> topics) {
         List<TopicPartition> partitions = new ArrayList<>();
         Map<String, Uuid> ids = new HashMap<>();
-        cluster.get(cluster.client().describeTopics(topics).allTopicNames()).forEach((topic, description) -> {
-            ids.put(topic, description.topicId());
-            description.partitions().forEach(info -> partitions.add(new TopicPartition(topic, info.partition())));
-        });
+        cluster.admin()
+                .topics()
+                .describe(topics, cluster.deadline())
+                .all()
+                .get()
+                .forEach((topic, description) -> {
+                    ids.put(topic, description.topicId());
+                    description
+                            .partitions()
+                            .forEach(info -> partitions.add(new TopicPartition(topic, info.partition())));
+                });
         Map<TopicPartition, OffsetAndMetadata> starts = offsets(lane, lane.settings.offsetReset, partitions);
         Map<TopicPartition, OffsetAndMetadata> firsts = offsets(lane, OffsetReset.EARLIEST, partitions);
         if (commitIfNew(lane, starts, ids)) {

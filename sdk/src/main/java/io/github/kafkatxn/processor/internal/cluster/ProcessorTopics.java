@@ -1,29 +1,30 @@
 package io.github.kafkatxn.processor.internal.cluster;
 
 import io.github.kafkatxn.deadletter.internal.LetterSettings;
-import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.Answer.Kind;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.topic.LibraryTopic;
-import io.github.kafkatxn.internal.topic.Responses;
 import io.github.kafkatxn.internal.topic.TopicCreator;
 import io.github.kafkatxn.internal.topic.TopicRole;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.processor.internal.preflight.GroupTopics;
+import io.github.kafkatxn.processor.internal.preflight.Needs;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.AuthorizationException;
-import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
@@ -34,13 +35,35 @@ public final class ProcessorTopics {
     /**
      * {@return the existing topics that the processor reads because of a pattern} Without a pattern, asks no broker.
      */
-    static Set<String> matches(Settings settings, Admin admin, Responses responses) {
+    static Set<String> matches(Settings settings, ClusterAdmin admin, Deadline deadline) {
         if (!settings.inputs.hasPatterns()) {
             return Set.of();
         }
-        return responses.get(admin.listTopics().names()).stream()
+        return admin.topics().names(deadline).get().stream()
                 .filter(settings.inputs::isMatched)
                 .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /**
+     * {@return what the checks compare with the cluster}
+     *
+     * @param matches the input topics in addition to the named ones
+     * @param outputTopics the known topics to which the transforms send
+     */
+    public static Needs needs(Settings settings, Set<String> matches, Collection<String> outputTopics) {
+        return new Needs(
+                of(settings, matches),
+                outputTopics,
+                settings.shareGroup
+                        ? new Needs.Share(
+                                settings.maxDeliveries,
+                                settings.replayTopic,
+                                settings.hasLedger(),
+                                settings.atLeastOnce)
+                        : null,
+                settings.name + "/preflight",
+                settings.producer.transactionTimeout(),
+                settings.producer.properties());
     }
 
     /**
@@ -48,7 +71,7 @@ public final class ProcessorTopics {
      *
      * @param matches the input topics in addition to the named ones
      */
-    public static GroupTopics of(Settings settings, Set<String> matches) {
+    private static GroupTopics of(Settings settings, Set<String> matches) {
         Set<String> inputs = new HashSet<>(settings.inputs.named());
         inputs.addAll(matches);
         List<LibraryTopic> topics = new ArrayList<>();
@@ -86,44 +109,53 @@ public final class ProcessorTopics {
      */
     public static void createMissing(Settings settings, Duration timeout) {
         Deadline deadline = Deadline.in(timeout);
-        Map<String, Object> properties = settings.adminProperties(settings.name + "/create-topics", timeout);
-        Admin admin = Bootstrap.create(properties, () -> Admin.create(properties));
-        try {
-            TopicCreator creator = new TopicCreator(admin, deadline);
-            Set<String> matches = matches(settings, admin, Responses.until(deadline));
-            for (LibraryTopic topic : of(settings, matches).libraryTopics()) {
-                try {
-                    if (creator.createIfMissing(topic) && topic.role() == TopicRole.LEDGER) {
-                        warnOfProgress(settings, topic, admin, deadline);
-                    }
-                } catch (KafkaException e) {
-                    throw new KafkaException(
-                            "Cannot create the " + topic + " (" + Causes.withRoot(e.toString(), e) + "). "
-                                    + remedy(topic, e),
-                            e);
-                }
-            }
-        } finally {
-            admin.close(Duration.ZERO);
+        try (ClusterAdmin admin =
+                ClusterAdmin.open(settings.adminProperties(settings.name + "/create-topics", timeout))) {
+            List<LibraryTopic> topics =
+                    of(settings, matches(settings, admin, deadline)).libraryTopics();
+            Map<String, Answer<Set<String>>> progress = new HashMap<>();
+            new TopicCreator(admin, deadline)
+                    .createMissing(
+                            topics,
+                            topic -> {
+                                if (topic.role() == TopicRole.LEDGER) {
+                                    warnOfProgress(
+                                            settings,
+                                            topic,
+                                            progress.computeIfAbsent(
+                                                    settings.groupId,
+                                                    group -> topicsWithProgress(admin, group, deadline)));
+                                }
+                            },
+                            (topic, e) -> new KafkaException(
+                                    "Cannot create the " + topic + " (" + Causes.withRoot(e.toString(), e) + "). "
+                                            + remedy(topic, e),
+                                    e));
         }
     }
 
+    private static Answer<Set<String>> topicsWithProgress(ClusterAdmin admin, String group, Deadline deadline) {
+        return admin.groups()
+                .shareOffsets(group, deadline)
+                .map(offsets -> offsets.entrySet().stream()
+                        .filter(offset -> offset.getValue().isPresent())
+                        .map(offset -> offset.getKey().topic())
+                        .collect(Collectors.toSet()))
+                .orIf(Kind.MISSING, Set.of());
+    }
+
     /** The old ledger may have been deleted by mistake, or the prefix may be misspelt. */
-    private static void warnOfProgress(Settings settings, LibraryTopic ledger, Admin admin, Deadline deadline) {
-        String finding = "has progress";
-        try {
-            var offsets = admin.listShareGroupOffsets(Map.of(settings.groupId, new ListShareGroupOffsetsSpec()))
-                    .partitionsToOffsetInfo(settings.groupId);
-            if (Responses.until(deadline).get(offsets).entrySet().stream()
-                    .noneMatch(offset ->
-                            ledger.sources().contains(offset.getKey().topic()) && offset.getValue() != null)) {
-                return;
-            }
-        } catch (GroupIdNotFoundException e) {
+    private static void warnOfProgress(Settings settings, LibraryTopic ledger, Answer<Set<String>> topicsWithProgress) {
+        if (topicsWithProgress
+                .value()
+                .filter(topics -> !topics.containsAll(ledger.sources()))
+                .isPresent()) {
             return;
-        } catch (KafkaException e) {
-            finding = "may have progress (" + e + ")";
         }
+        String finding = topicsWithProgress
+                .failure()
+                .map(e -> "may have progress (" + e + ")")
+                .orElse("has progress");
         ProcessorLog.LOGGER.warn(
                 "{}: created the {}, although the group {} {} in {}. A new ledger knows no earlier commit, so records that"
                         + " are committed but not acknowledged get their outputs again. If the group has had a ledger,"

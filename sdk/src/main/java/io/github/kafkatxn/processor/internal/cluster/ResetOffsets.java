@@ -5,7 +5,6 @@ import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import java.util.Collection;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -27,22 +26,22 @@ public final class ResetOffsets {
             throw new ConfigException("auto.offset.reset=none, and the partitions " + partitions
                     + " have no valid committed offset. Set the offsets with kafka-consumer-groups.sh --reset-offsets");
         }
-        Map<TopicPartition, CompletableFuture<Long>> offsets = cluster.offsetsOfLeaders(
-                partitions,
-                reset.isEarliest() ? OffsetSpec.earliest() : OffsetSpec.latest(),
-                IsolationLevel.READ_COMMITTED,
-                topic -> {});
-        if (reset.isByDuration()) {
-            OffsetSpec time = OffsetSpec.forTimestamp(
-                    Math.max(0, lane.clock.epochMillis() - TimeUnit.MILLISECONDS.convert(reset.age())));
-            // Fetch the end offset before the offset for the timestamp. Otherwise the lane would skip a record that
-            // arrives between the two requests.
-            offsets.replaceAll((partition, end) ->
-                    end.thenCompose(last -> cluster.offsets(Set.of(partition), time, IsolationLevel.READ_COMMITTED)
-                            .getOrDefault(partition, end)
-                            .thenApply(found -> found < 0 ? last : found)));
+        var topics = cluster.admin().topics();
+        OffsetSpec limit = reset.isEarliest() ? OffsetSpec.earliest() : OffsetSpec.latest();
+        var limits = topics.offsets(partitions, limit, IsolationLevel.READ_COMMITTED, cluster.deadline());
+        if (!reset.isByDuration()) {
+            return limits.futures();
         }
-        return offsets;
+        OffsetSpec time = OffsetSpec.forTimestamp(
+                Math.max(0, lane.clock.epochMillis() - TimeUnit.MILLISECONDS.convert(reset.age())));
+        // Fetch the end offset before the offset for the timestamp. Otherwise the lane would skip a record that arrives
+        // between the two requests.
+        var byTime = limits.settled()
+                .map(ends -> topics.offsets(
+                        ends.values().keySet(), time, IsolationLevel.READ_COMMITTED, cluster.deadline()));
+        return limits.then((partition, end) ->
+                        byTime.then(all -> all.of(partition)).map(found -> found < 0 ? end : found))
+                .futures();
     }
 
     /**

@@ -9,7 +9,6 @@ import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -19,11 +18,11 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.InvalidTimestampException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -143,17 +142,22 @@ public final class TopicLimits {
     }
 
     private Limits describe(String topic) {
-        ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
         Config config;
         try {
-            var answer = cluster.client().describeConfigs(Set.of(resource));
-            config = Objects.requireNonNull(cluster.get(answer.all()).get(resource));
-        } catch (TopicAuthorizationException e) {
+            config = cluster.admin()
+                    .topics()
+                    .configs(Set.of(topic), cluster.deadline())
+                    .of(topic)
+                    .get();
+        } catch (TopicAuthorizationException | UnsupportedVersionException e) {
             if (refused.add(topic)) {
                 LOG.warn(
                         "{}: cannot check outputs before they are sent. Each output that a broker rejects aborts a"
-                                + " transaction, or stops a processor with a database. Allow DescribeConfigs for the topic {}",
+                                + " transaction, or stops a processor with a database. {} for the topic {}",
                         lane,
+                        e instanceof UnsupportedVersionException
+                                ? "The brokers do not support DescribeConfigs"
+                                : "Allow DescribeConfigs",
                         topic);
             }
             return new Limits(Integer.MAX_VALUE, false, Long.MAX_VALUE, Long.MAX_VALUE, lane.now());

@@ -1,17 +1,20 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.rules.FirstStart;
 import io.github.kafkatxn.processor.internal.settings.Settings;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import org.apache.kafka.clients.admin.Admin;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class FirstStarts {
     private record TopicId(String name, @Nullable Uuid id) {}
 
-    private final Map<TopicId, CompletableFuture<FirstStart>> known = new ConcurrentHashMap<>();
+    private final Map<TopicId, CompletableFuture<FirstStart>> known = new HashMap<>();
     private final Settings settings;
     private final AdminQueries cluster;
 
@@ -31,45 +34,53 @@ final class FirstStarts {
         this.cluster = cluster;
     }
 
-    /** Does not wait for the responses. */
-    CompletableFuture<FirstStart> of(PartitionQueue queue) {
-        String topic = queue.partition.topic();
-        Uuid id = queue.topicId;
-        if (!settings.offsetReset.isLatest()
-                || !settings.inputs.named().contains(topic)
-                || (id != null && cluster.hasSeenOlderTopic(topic, id))) {
-            return CompletableFuture.completedFuture(FirstStart.COMPLETE);
+    /** Asks for all these topics at once. Does not wait for the responses. */
+    synchronized Map<PartitionQueue, CompletableFuture<FirstStart>> of(Collection<PartitionQueue> queues) {
+        Map<PartitionQueue, TopicId> topics = new HashMap<>();
+        queues.forEach(queue -> topics.put(queue, new TopicId(queue.partition.topic(), queue.topicId)));
+        Set<TopicId> limited = topics.values().stream().filter(this::isLimited).collect(Collectors.toSet());
+        fetch(limited.stream().filter(topic -> isOutdated(known.get(topic))).toList());
+        Map<PartitionQueue, CompletableFuture<FirstStart>> starts = new HashMap<>();
+        topics.forEach((queue, topic) -> starts.put(
+                queue,
+                limited.contains(topic)
+                        ? Objects.requireNonNull(known.get(topic))
+                        : CompletableFuture.completedFuture(FirstStart.COMPLETE)));
+        return starts;
+    }
+
+    private boolean isLimited(TopicId topic) {
+        return settings.offsetReset.isLatest()
+                && settings.inputs.named().contains(topic.name)
+                && (topic.id == null || !cluster.hasSeenOlderTopic(topic.name, topic.id));
+    }
+
+    private static boolean isOutdated(@Nullable CompletableFuture<FirstStart> answer) {
+        return answer == null
+                || (answer.isDone()
+                        && (answer.isCompletedExceptionally() || !answer.join().equals(FirstStart.COMPLETE)));
+    }
+
+    private void fetch(List<TopicId> topics) {
+        if (topics.isEmpty()) {
+            return;
         }
-        return known.compute(
-                new TopicId(topic, id),
-                (key, earlier) -> earlier == null || isOutdated(earlier) ? fetch(topic) : earlier);
+        Deadline deadline = cluster.deadline();
+        var described = cluster.admin()
+                .topics()
+                .describe(topics.stream().map(TopicId::name).toList(), deadline);
+        var committed =
+                cluster.admin().groups().offsets(settings.groupId, deadline).map(FirstStarts::byTopic);
+        var starts = described.then((name, topic) -> committed.map(offsets -> FirstStart.of(
+                offsets.getOrDefault(name, Map.of()), topic.partitions().size())));
+        topics.forEach(topic -> known.put(topic, starts.of(topic.name).future()));
     }
 
-    private static boolean isOutdated(CompletableFuture<FirstStart> answer) {
-        return answer.isDone()
-                && (answer.isCompletedExceptionally() || !answer.join().equals(FirstStart.COMPLETE));
-    }
-
-    private CompletableFuture<FirstStart> fetch(String topic) {
-        Admin admin = cluster.client();
-        var described = admin.describeTopics(Set.of(topic)).allTopicNames().toCompletionStage();
-        var offsets = admin.listConsumerGroupOffsets(settings.groupId)
-                .partitionsToOffsetAndMetadata()
-                .toCompletionStage();
-        return described
-                .thenCombine(offsets, (topics, ofGroup) -> {
-                    Map<Integer, OffsetAndMetadata> committed = new HashMap<>();
-                    ofGroup.forEach((partition, offset) -> {
-                        if (offset != null && partition.topic().equals(topic)) {
-                            committed.put(partition.partition(), offset);
-                        }
-                    });
-                    return FirstStart.of(
-                            committed,
-                            Objects.requireNonNull(topics.get(topic))
-                                    .partitions()
-                                    .size());
-                })
-                .toCompletableFuture();
+    private static Map<String, Map<Integer, OffsetAndMetadata>> byTopic(
+            Map<TopicPartition, OffsetAndMetadata> offsets) {
+        return offsets.entrySet().stream()
+                .collect(Collectors.groupingBy(
+                        offset -> offset.getKey().topic(),
+                        Collectors.toMap(offset -> offset.getKey().partition(), Map.Entry::getValue)));
     }
 }

@@ -9,7 +9,6 @@ import io.github.kafkatxn.processor.internal.core.CommitFact;
 import io.github.kafkatxn.processor.internal.core.CommitRules.Evidence;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.core.TransactionContents;
-import io.github.kafkatxn.processor.internal.rules.FirstStart;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.InputCommits;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
@@ -26,6 +25,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -88,13 +88,12 @@ final class GroupCommits implements InputCommits {
     private @Nullable TxnError add(Transaction<?, ?> transaction, Map<PartitionQueue, OffsetAndMetadata> ofQueues) {
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
         Map<String, Uuid> ids = new HashMap<>();
-        Map<String, FirstStart> starts = new HashMap<>();
         try {
+            var starts = firstStarts.of(ofQueues.keySet());
             ofQueues.forEach((queue, offset) -> {
                 offsets.put(
                         queue.partition,
-                        starts.computeIfAbsent(queue.partition.topic(), topic -> cluster.get(firstStarts.of(queue)))
-                                .mark(offset));
+                        cluster.get(Objects.requireNonNull(starts.get(queue))).mark(offset));
                 Uuid id = queue.topicId;
                 if (id != null) {
                     ids.put(queue.partition.topic(), id);

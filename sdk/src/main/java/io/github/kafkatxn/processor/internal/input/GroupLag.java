@@ -11,6 +11,7 @@ import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -98,11 +99,13 @@ final class GroupLag {
                 .sum();
         lane.notifyListeners(listener -> listener.onLag(lane.number, lag));
         try {
+            Map<TopicPartition, Long> idle = new HashMap<>();
             for (PartitionQueue queue : queues.values()) {
                 if (shared.ask(core -> core.oldest(queue).isEmpty())) {
-                    ends.idleAt(queue.partition, shared.progress(queue).offset(), now);
+                    idle.put(queue.partition, shared.progress(queue).offset());
                 }
             }
+            ends.idleAt(idle, now);
             // With READ_COMMITTED, an open transaction on an input topic would hide all later records.
             requested = cluster.offsetsOfLeaders(
                     partitions,

@@ -1,14 +1,13 @@
 package io.github.kafkatxn.processor.internal.input;
 
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -55,38 +54,37 @@ public final class PartitionEnds {
     }
 
     /**
-     * The lane has no record of this partition in memory. If it had the same position at the last call although the
-     * partition has a lag, asks the leader for open transactions. Does not wait for the response.
+     * The lane has no record of these partitions in memory. If one had the same position at the last call although it
+     * has a lag, asks its leader for open transactions. Does not wait for the response.
      */
-    void idleAt(TopicPartition partition, long position, long now) {
-        Stall stall = stalls.get(partition);
-        if (lag(partition, position) <= 0) {
-            stalls.remove(partition);
-        } else if (stall == null || stall.position != position) {
-            stalls.put(partition, new Stall(position, now));
-        } else if (transactionAt(partition, position).isEmpty()) {
-            findTransaction(partition, stall);
-        }
+    void idleAt(Map<TopicPartition, Long> positions, long now) {
+        Map<TopicPartition, Stall> unexplained = new HashMap<>();
+        positions.forEach((partition, position) -> {
+            Stall stall = stalls.get(partition);
+            if (lag(partition, position) <= 0) {
+                stalls.remove(partition);
+            } else if (stall == null || stall.position != position) {
+                stalls.put(partition, new Stall(position, now));
+            } else if (transactionAt(partition, position).isEmpty()) {
+                unexplained.put(partition, stall);
+            }
+        });
+        findTransactions(unexplained);
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // After a failure, the next round asks again.
-    private void findTransaction(TopicPartition partition, Stall stall) {
-        Admin admin = cluster.client();
-        admin.describeProducers(Set.of(partition))
-                .partitionResult(partition)
-                .toCompletionStage()
-                .thenAccept(state -> state.activeProducers().stream()
-                        .filter(producer ->
-                                producer.currentTransactionStartOffset().equals(OptionalLong.of(stall.position)))
-                        .forEach(producer -> admin.listTransactions(
-                                        new ListTransactionsOptions().filterProducerIds(Set.of(producer.producerId())))
-                                .all()
-                                .whenComplete((listed, failure) -> {
-                                    String id = failure != null || listed.isEmpty()
-                                            ? null
-                                            : listed.iterator().next().transactionalId();
-                                    transactions.put(
-                                            partition, new ForeignTransaction(stall.position, stall.since, id));
-                                })));
+    private void findTransactions(Map<TopicPartition, Stall> stalled) {
+        Map<TopicPartition, Long> offsets = new HashMap<>();
+        stalled.forEach((partition, stall) -> offsets.put(partition, stall.position));
+        cluster.admin()
+                .transactions()
+                .beginningAt(offsets, cluster.deadline())
+                .futures()
+                .forEach((partition, answer) -> answer.thenAccept(found -> found.ifPresent(open -> transactions.put(
+                        partition,
+                        new ForeignTransaction(
+                                open.offset(),
+                                Objects.requireNonNull(stalled.get(partition)).since,
+                                open.transactionalId())))));
     }
 }

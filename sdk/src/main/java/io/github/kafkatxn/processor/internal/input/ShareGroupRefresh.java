@@ -1,5 +1,7 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.ClusterCheck;
 import io.github.kafkatxn.processor.internal.preflight.ShareGroupConfig;
@@ -8,16 +10,12 @@ import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletionException;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.SharePartitionOffsetInfo;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.AuthorizationException;
-import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -43,19 +41,17 @@ final class ShareGroupRefresh {
                 : List.of(
                         new Query<>(
                                 "settings",
-                                () -> ShareGroupConfig.describe(cluster.client(), group),
-                                check::groupReported),
+                                () -> cluster.admin().groups().config(group, cluster.deadline()),
+                                values -> check.groupReported(new ShareGroupConfig(group, values))),
                         new Query<>(
                                 "features",
                                 () -> check.canLimitAcquiredRecords()
                                         ? null
-                                        : cluster.client().describeFeatures().featureMetadata(),
-                                metadata -> check.featuresReported(metadata.finalizedFeatures())),
+                                        : cluster.admin().features(cluster.deadline()),
+                                check::featuresReported),
                         new Query<>(
                                 "lag",
-                                () -> cluster.client()
-                                        .listShareGroupOffsets(Map.of(group, new ListShareGroupOffsetsSpec()))
-                                        .partitionsToOffsetInfo(group),
+                                () -> cluster.admin().groups().shareOffsets(group, cluster.deadline()),
                                 this::reportLag));
     }
 
@@ -67,14 +63,14 @@ final class ShareGroupRefresh {
     }
 
     /** A broker reports no lag before the group has acknowledged a record of the partition. */
-    private void reportLag(Map<TopicPartition, SharePartitionOffsetInfo> offsets) {
+    private void reportLag(Map<TopicPartition, Optional<SharePartitionOffsetInfo>> offsets) {
         long lag = offsets.entrySet().stream()
-                .filter(entry -> entry.getValue() != null
-                        && lane.settings
-                                .inputs
-                                .subscription()
-                                .contains(entry.getKey().topic()))
-                .mapToLong(entry -> Math.max(0, entry.getValue().lag().orElse(0L)))
+                .filter(entry -> lane.settings
+                        .inputs
+                        .subscription()
+                        .contains(entry.getKey().topic()))
+                .flatMap(entry -> entry.getValue().stream())
+                .mapToLong(info -> Math.max(0, info.lag().orElse(0L)))
                 .sum();
         lane.notifyListeners(listener -> listener.onLag(lane.number, lag));
     }
@@ -82,13 +78,13 @@ final class ShareGroupRefresh {
     /** One repeated request. After a failure, the previous response stays valid. */
     private final class Query<T> {
         private final String subject;
-        private final Supplier<@Nullable KafkaFuture<T>> request;
+        private final Supplier<@Nullable Answer<T>> request;
         private final Consumer<T> onResponse;
-        private @Nullable KafkaFuture<T> pending;
+        private @Nullable Answer<T> pending;
         private long next = lane.now();
 
         /** The request is null if it is not needed. */
-        Query(String subject, Supplier<@Nullable KafkaFuture<T>> request, Consumer<T> onResponse) {
+        Query(String subject, Supplier<@Nullable Answer<T>> request, Consumer<T> onResponse) {
             this.subject = subject;
             this.request = request;
             this.onResponse = onResponse;
@@ -96,19 +92,17 @@ final class ShareGroupRefresh {
 
         void advance(long now) {
             try {
-                KafkaFuture<T> response = pending;
+                Answer<T> response = pending;
                 if (response == null && now - next >= 0) {
                     next = now + INTERVAL.toNanos();
                     pending = request.get();
-                } else if (response != null && response.isDone()) {
+                } else if (response != null && response.future().isDone()) {
                     pending = null;
-                    onResponse.accept(
-                            response.toCompletionStage().toCompletableFuture().join());
+                    onResponse.accept(response.get());
                 }
-            } catch (CompletionException | KafkaException e) {
+            } catch (KafkaException e) {
                 LOG.debug("{}: could not refresh the {} for the share group; trying again later", lane, subject, e);
-                if (e.getCause() instanceof AuthorizationException
-                        || e.getCause() instanceof UnsupportedVersionException) {
+                if (Kind.of(e) == Kind.NOT_ALLOWED || Kind.of(e) == Kind.NOT_SUPPORTED) {
                     next = now + INTERVAL_AFTER_REFUSAL.toNanos();
                 }
             }

@@ -3,6 +3,7 @@ package io.github.kafkatxn.processor.internal.input;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.ResetOffsets;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
+import io.github.kafkatxn.processor.internal.rules.FirstStart;
 import io.github.kafkatxn.processor.internal.settings.OffsetReset;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
@@ -11,6 +12,7 @@ import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -150,11 +152,16 @@ final class StartOffsets {
         Map<TopicPartition, CompletableFuture<Long>> firsts = policy.isEarliest()
                 ? ofPolicy
                 : ResetOffsets.fetch(lane, cluster, OffsetReset.EARLIEST, queues.keySet());
+        var starts = firstStarts.of(policy.isLatest() ? queues.values() : List.of());
         ofPolicy.forEach((partition, offset) -> searches.computeIfPresent(queues.get(partition), (queue, search) -> {
             CompletableFuture<Start> start =
                     offset.thenCombine(Objects.requireNonNull(firsts.get(partition)), Start::new);
             return new Search(
-                    search.reason, search.before, policy.isLatest() ? withoutSkips(queue, search, start) : start);
+                    search.reason,
+                    search.before,
+                    policy.isLatest()
+                            ? withoutSkips(queue, search, start, Objects.requireNonNull(starts.get(queue)))
+                            : start);
         }));
     }
 
@@ -165,11 +172,14 @@ final class StartOffsets {
                 || (reason == Reason.NO_OFFSET && lane.settings.inputs.isMatched(topic));
     }
 
-    private CompletableFuture<Start> withoutSkips(
-            PartitionQueue queue, Search search, CompletableFuture<Start> latest) {
+    private static CompletableFuture<Start> withoutSkips(
+            PartitionQueue queue,
+            Search search,
+            CompletableFuture<Start> latest,
+            CompletableFuture<FirstStart> ofTopic) {
         long before = search.reason == Reason.OUT_OF_RANGE ? search.before : -1;
         return latest.thenCombine(
-                firstStarts.of(queue),
+                ofTopic,
                 (end, firstStart) -> new Start(
                         firstStart.startOffset(queue.partition.partition(), before, end.first, end.offset), end.first));
     }

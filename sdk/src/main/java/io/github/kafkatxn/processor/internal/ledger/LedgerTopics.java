@@ -1,5 +1,7 @@
 package io.github.kafkatxn.processor.internal.ledger;
 
+import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.Clock;
@@ -14,18 +16,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
-import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
-import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
@@ -96,10 +94,10 @@ final class LedgerTopics {
                 .collect(Collectors.toSet());
         Map<String, Integer> partitions = new HashMap<>();
         KafkaException unanswered = null;
-        for (var answer :
-                cluster.client().describeTopics(topics).topicNameValues().entrySet()) {
+        var described = cluster.admin().topics().describe(topics, cluster.deadline());
+        for (String topic : topics) {
             try {
-                partitions.put(answer.getKey(), partitionCount(answer.getKey(), answer.getValue()));
+                partitions.put(topic, partitionCount(topic, described.of(topic)));
             } catch (UnknownTopicOrPartitionException e) {
                 unanswered = e;
             }
@@ -110,10 +108,10 @@ final class LedgerTopics {
         return partitions;
     }
 
-    private int partitionCount(String topic, KafkaFuture<TopicDescription> answer) {
+    private int partitionCount(String topic, Answer<TopicDescription> answer) {
         TopicDescription description;
         try {
-            description = cluster.get(answer);
+            description = answer.get();
         } catch (UnknownTopicOrPartitionException e) {
             long now = clock.nanos();
             if (!isInput(topic) && now - missingSince.computeIfAbsent(topic, name -> now) > PROPAGATION.toNanos()) {
@@ -153,9 +151,10 @@ final class LedgerTopics {
 
     private void addPartitions(String input, String ledger, int count) {
         try {
-            cluster.get(cluster.client()
-                    .createPartitions(Map.of(ledger, NewPartitions.increaseTo(count)))
-                    .all());
+            var unused = cluster.admin()
+                    .topics()
+                    .increasePartitions(ledger, count, cluster.deadline())
+                    .get();
             LOG.info(
                     "{}: increased the ledger topic {} to the {} partitions of {}",
                     settings.name,
@@ -194,14 +193,13 @@ final class LedgerTopics {
      */
     Map<TopicPartition, Long> fetchStartOffsets() {
         Map<TopicPartition, Long> reported = new HashMap<>();
-        try {
-            cluster.get(cluster.client()
-                            .listShareGroupOffsets(Map.of(settings.groupId, new ListShareGroupOffsetsSpec()))
-                            .partitionsToOffsetInfo(settings.groupId))
-                    .forEach((partition, info) -> reported.put(partition, info == null ? -1 : info.startOffset()));
-        } catch (GroupIdNotFoundException e) {
-            return Map.of();
-        }
+        cluster.admin()
+                .groups()
+                .shareOffsets(settings.groupId, cluster.deadline())
+                .orIf(Kind.MISSING, Map.of())
+                .get()
+                .forEach((partition, info) -> reported.put(
+                        partition, info.map(known -> known.startOffset()).orElse(-1L)));
         startOffsets.putAll(reported);
         return reported;
     }

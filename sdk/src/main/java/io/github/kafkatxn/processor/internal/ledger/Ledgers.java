@@ -13,9 +13,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
-import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
@@ -161,16 +161,15 @@ public final class Ledgers {
         if (due.isEmpty() || clock.nanos() < nextTrim) {
             return;
         }
-        Map<TopicPartition, RecordsToDelete> request = new HashMap<>();
-        due.forEach((ledger, cut) -> request.put(ledger, RecordsToDelete.beforeOffset(cut)));
-        cluster.client()
-                .deleteRecords(request)
-                .lowWatermarks()
-                .forEach((ledger, answer) -> answer.whenComplete((deleted, failure) -> {
+        cluster.admin()
+                .topics()
+                .deleteRecords(due, cluster.deadline())
+                .futures()
+                .forEach((ledger, answer) -> answer.whenComplete((first, failure) -> {
                     if (failure == null) {
-                        trimmed.merge(ledger, deleted.lowWatermark(), Math::max);
+                        trimmed.merge(ledger, first, Math::max);
                     } else {
-                        notTrimmed(failure);
+                        notTrimmed(Objects.requireNonNullElse(failure.getCause(), failure));
                     }
                 }));
     }

@@ -2,12 +2,12 @@ package io.github.kafkatxn.processor.internal.preflight;
 
 import io.github.kafkatxn.deadletter.internal.LetterHeaders;
 import io.github.kafkatxn.deadletter.internal.Origin;
-import io.github.kafkatxn.internal.topic.Leaders;
+import io.github.kafkatxn.internal.admin.Answer.Kind;
+import io.github.kafkatxn.internal.admin.Answers;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.topic.LibraryTopic;
 import io.github.kafkatxn.internal.topic.RecordSearch;
 import io.github.kafkatxn.internal.topic.RecordSearch.Range;
-import io.github.kafkatxn.internal.topic.Responses;
-import io.github.kafkatxn.internal.topic.TopicFacts;
 import io.github.kafkatxn.internal.wire.Deadline;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -22,11 +22,7 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.GroupListing;
-import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
-import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
-import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -35,10 +31,8 @@ import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.AuthorizationException;
-import org.apache.kafka.common.errors.GroupIdNotFoundException;
-import org.apache.kafka.common.errors.InvalidTopicException;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.errors.LeaderNotAvailableException;
+import org.apache.kafka.common.errors.UnstableOffsetCommitException;
 
 /**
  * Warns about retries that a consumer group would repeat, strand, or turn into dead letters. A retry is open if the
@@ -48,31 +42,29 @@ final class RetryCheck {
     /** The check reads only the end of a partition, so its time does not depend on the backlog. */
     private static final int OFFSETS_PER_PARTITION = 100;
 
-    private final Admin admin;
+    private final ClusterAdmin admin;
     private final Map<String, Object> client;
     private final GroupTopics group;
     private final Deadline deadline;
-    private final Responses responses;
     private final BooleanSupplier cancelled;
     private final Findings findings;
 
-    RetryCheck(
-            Admin admin,
-            Map<String, Object> client,
-            GroupTopics group,
-            Deadline deadline,
-            BooleanSupplier cancelled,
-            Findings findings) {
-        this.admin = admin;
-        this.client = client;
-        this.group = group;
-        this.deadline = deadline;
-        this.responses = Responses.until(deadline);
-        this.cancelled = cancelled;
-        this.findings = findings;
+    private RetryCheck(CheckRun run) {
+        this.admin = run.admin;
+        this.client = run.client;
+        this.group = run.needs.group();
+        this.deadline = run.deadline();
+        this.cancelled = run.cancelled;
+        this.findings = run.findings;
     }
 
-    void run() {
+    static void run(CheckRun run) {
+        if (run.needs.share() == null) {
+            new RetryCheck(run).checkAll();
+        }
+    }
+
+    private void checkAll() {
         group.retryTopics().forEach(topic -> step("the records of the " + topic, () -> checkOpenRetries(topic)));
         List<GroupListing> listed = new ArrayList<>();
         if (!group.retryTopics().isEmpty()) {
@@ -85,7 +77,7 @@ final class RetryCheck {
     }
 
     private List<GroupListing> consumerGroups() {
-        return responses.get(admin.listGroups().valid()).stream()
+        return admin.groups().listAvailable(deadline).get().stream()
                 .filter(listed -> listed.type().orElse(GroupType.CLASSIC) != GroupType.SHARE)
                 .toList();
     }
@@ -93,13 +85,10 @@ final class RetryCheck {
     private void step(String subject, Runnable check) {
         try {
             check.run();
-        } catch (AuthorizationException
-                | UnknownTopicOrPartitionException
-                | InvalidTopicException
-                | GroupIdNotFoundException e) {
-            // If the processor needs this resource, another check reports it.
         } catch (KafkaException e) {
-            findings.addFailedCheck(subject, e);
+            if (!TopicChecks.isReported(e)) {
+                findings.addFailedCheck(subject, e);
+            }
         }
     }
 
@@ -108,9 +97,12 @@ final class RetryCheck {
      * the group is beyond its origin, unless it was reset. The check must therefore fetch the ends before the offsets.
      */
     private void checkOpenRetries(LibraryTopic topic) {
-        Map<TopicPartition, Long> ends = ends(topic.name());
+        Map<TopicPartition, Long> ends = ends(Set.of(topic.name()));
+        if (ends.isEmpty()) {
+            return;
+        }
         Set<TopicPartition> partitions = new HashSet<>(ends.keySet());
-        group.inputs().forEach(input -> partitions.addAll(availablePartitions(input)));
+        partitions.addAll(partitions(admin.topics().describe(group.inputs(), deadline)));
         Map<TopicPartition, Long> offsets = stableOffsets(group.groupId(), partitions);
         Set<String> others = new TreeSet<>();
         Set<String> rewound = new TreeSet<>();
@@ -156,24 +148,39 @@ final class RetryCheck {
         }
         readers.keySet().removeAll(group.inputs());
         group.retryTopics().forEach(topic -> readers.remove(topic.name()));
-        readers.forEach(
-                (topic, groups) -> step("the records of the topic " + topic, () -> checkStranded(topic, groups)));
+        checkStranded(readers);
     }
 
     private Set<String> topicsWithOffsets(String id) {
-        return responses.get(admin.listConsumerGroupOffsets(id).partitionsToOffsetAndMetadata()).keySet().stream()
+        return admin.groups().offsets(id, deadline).get().keySet().stream()
                 .map(TopicPartition::topic)
                 .collect(Collectors.toSet());
     }
 
     /** A retry is finished if the group has passed it under any of its ids. */
-    private void checkStranded(String topic, List<String> readers) {
-        Map<TopicPartition, Long> ends = ends(topic);
+    private void checkStranded(Map<String, List<String>> readers) {
+        Map<TopicPartition, Long> ends = ends(readers.keySet());
         Map<TopicPartition, Long> offsets = new HashMap<>();
-        for (String reader : readers) {
-            Map<TopicPartition, Long> stable = stableOffsets(reader, ends.keySet());
-            ends.forEach((partition, end) -> offsets.merge(partition, stable.getOrDefault(partition, end), Math::max));
+        for (String reader :
+                readers.values().stream().flatMap(List::stream).distinct().toList()) {
+            List<TopicPartition> read = ends.keySet().stream()
+                    .filter(partition ->
+                            readers.getOrDefault(partition.topic(), List.of()).contains(reader))
+                    .toList();
+            Map<TopicPartition, Long> stable = stableOffsets(reader, read);
+            read.forEach(
+                    partition -> offsets.merge(partition, stable.getOrDefault(partition, Long.MAX_VALUE), Math::max));
         }
+        Map<String, Map<TopicPartition, Long>> byTopic = ends.entrySet().stream()
+                .collect(Collectors.groupingBy(
+                        end -> end.getKey().topic(), Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
+        readers.forEach((topic, groups) -> step(
+                "the records of the topic " + topic,
+                () -> checkStranded(topic, groups, byTopic.getOrDefault(topic, Map.of()), offsets)));
+    }
+
+    private void checkStranded(
+            String topic, List<String> readers, Map<TopicPartition, Long> ends, Map<TopicPartition, Long> offsets) {
         if (search(ends, offsets, origin -> group.isOwn(origin.group()))) {
             findings.addWarning("The group " + readers.get(0) + " has open retries in the topic " + topic
                     + ", which this processor does not read. Add it with retryTopic (Spring Boot: retry-topics) until"
@@ -183,26 +190,19 @@ final class RetryCheck {
 
     /** A processor commits an offset for each partition at its start, so this finds it before the first failure. */
     private void checkOtherReaders(List<GroupListing> listed) {
-        var firstPartitions = new ListConsumerGroupOffsetsSpec()
-                .topicPartitions(group.retryTopics().stream()
-                        .map(topic -> new TopicPartition(topic.name(), 0))
-                        .toList());
-        Map<String, ListConsumerGroupOffsetsSpec> others = listed.stream()
+        List<TopicPartition> firstPartitions = group.retryTopics().stream()
+                .map(topic -> new TopicPartition(topic.name(), 0))
+                .toList();
+        List<String> others = listed.stream()
                 .map(GroupListing::groupId)
                 .filter(id -> !group.isOwn(id))
-                .distinct()
-                .collect(Collectors.toMap(id -> id, id -> firstPartitions));
-        if (others.isEmpty()) {
-            return;
-        }
-        var offsets = admin.listConsumerGroupOffsets(others);
-        for (String other : new TreeSet<>(others.keySet())) {
-            try {
-                reportReader(other, responses.get(offsets.partitionsToOffsetAndMetadata(other)));
-            } catch (AuthorizationException | GroupIdNotFoundException e) {
-                // The group is hidden, deleted, or of a type without offsets.
-            }
-        }
+                .sorted()
+                .toList();
+        // A group can be hidden, deleted, or of a type without offsets.
+        admin.groups()
+                .offsets(others, firstPartitions, deadline)
+                .unless(Kind.NOT_ALLOWED, Kind.MISSING)
+                .forEach(this::reportReader);
     }
 
     private void reportReader(String other, Map<TopicPartition, OffsetAndMetadata> offsets) {
@@ -242,36 +242,29 @@ final class RetryCheck {
                 });
     }
 
-    /** Without a leader, {@code listOffsets} would send thousands of metadata requests per second. */
-    private List<TopicPartition> availablePartitions(String topic) {
-        TopicDescription described = TopicFacts.describe(admin, topic, responses);
-        return described.partitions().stream()
-                .filter(partition -> Leaders.hasLeader(described, partition.partition()))
-                .map(partition -> new TopicPartition(topic, partition.partition()))
+    private static List<TopicPartition> partitions(Answers<String, TopicDescription> topics) {
+        return topics.except(TopicChecks::isReported).values().stream()
+                .flatMap(topic ->
+                        topic.partitions().stream().map(info -> new TopicPartition(topic.name(), info.partition())))
                 .toList();
     }
 
-    /** {@return for each partition, the offset before which all transactions have ended} */
-    private Map<TopicPartition, Long> ends(String topic) {
-        Map<TopicPartition, OffsetSpec> latest = new HashMap<>();
-        availablePartitions(topic).forEach(partition -> latest.put(partition, OffsetSpec.latest()));
-        Map<TopicPartition, Long> ends = new HashMap<>();
-        responses
-                .get(admin.listOffsets(latest, new ListOffsetsOptions(IsolationLevel.READ_COMMITTED))
-                        .all())
-                .forEach((partition, end) -> ends.put(partition, end.offset()));
-        return ends;
+    /** {@return for each partition with a leader, the offset before which all transactions have ended} */
+    private Map<TopicPartition, Long> ends(Set<String> topics) {
+        var described = admin.topics().describe(topics, deadline);
+        return admin.topics()
+                .offsets(partitions(described), described, OffsetSpec.latest(), IsolationLevel.READ_COMMITTED, deadline)
+                .except(failure -> failure instanceof LeaderNotAvailableException || TopicChecks.isReported(failure));
     }
 
     /** {@return the offsets of the group, or 0 if it has none; without the partitions of open transactions} */
     private Map<TopicPartition, Long> stableOffsets(String id, Collection<TopicPartition> partitions) {
-        var answer = admin.listConsumerGroupOffsets(
-                Map.of(id, new ListConsumerGroupOffsetsSpec().topicPartitions(partitions)),
-                new ListConsumerGroupOffsetsOptions().requireStable(true));
         Map<TopicPartition, Long> offsets = new HashMap<>();
-        responses
-                .get(answer.partitionsToOffsetAndMetadata(id))
-                .forEach((partition, offset) -> offsets.put(partition, offset == null ? 0 : offset.offset()));
+        admin.groups()
+                .stableOffsets(id, partitions, deadline)
+                .except(UnstableOffsetCommitException.class::isInstance)
+                .forEach((partition, offset) -> offsets.put(
+                        partition, offset.map(OffsetAndMetadata::offset).orElse(0L)));
         return offsets;
     }
 }

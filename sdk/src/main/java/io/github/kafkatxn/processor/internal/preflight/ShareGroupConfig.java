@@ -8,14 +8,9 @@ import io.github.kafkatxn.internal.admin.ShareGroupCorrection;
 import io.github.kafkatxn.result.PreflightProblem;
 import io.github.kafkatxn.result.PreflightProblem.Severity;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.Config;
-import org.apache.kafka.common.KafkaFuture;
-import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,22 +23,6 @@ public record ShareGroupConfig(String groupId, Map<String, String> values) {
 
     /** The highest delivery limit that brokers allow by default. */
     private static final int SAFE_DELIVERY_LIMIT = 10;
-
-    /** Asks a broker for the settings. The group need not exist. */
-    public static KafkaFuture<ShareGroupConfig> describe(Admin admin, String groupId) {
-        ConfigResource group = new ConfigResource(ConfigResource.Type.GROUP, groupId);
-        return admin.describeConfigs(List.of(group)).all().thenApply(configs -> of(groupId, configs.get(group)));
-    }
-
-    private static ShareGroupConfig of(String groupId, @Nullable Config config) {
-        Map<String, String> values = new HashMap<>();
-        if (config != null) {
-            config.entries().stream()
-                    .filter(entry -> entry.value() != null)
-                    .forEach(entry -> values.put(entry.name(), entry.value().trim()));
-        }
-        return new ShareGroupConfig(groupId, Map.copyOf(values));
-    }
 
     /** {@return after how many deliveries the broker drops a record} */
     public OptionalInt deliveryLimit() {

@@ -45,7 +45,7 @@ class LedgerReaderTest {
         Settings settings = settings(kafka);
         SkippingClock clock = new SkippingClock();
         StopSignal stop = new StopSignal(settings.shutdownTimeout, clock);
-        try (AdminQueries cluster = new AdminQueries(settings, stop, clock)) {
+        try (AdminQueries cluster = new AdminQueries(settings, stop)) {
             LedgerReader reader = new Ledgers(settings, cluster, stop, clock).newReader("reader", () -> false);
             reader.polled(Set.of(SLOW, UNUSED));
             reader.readToEnd(Set.of(SLOW, UNUSED), LedgerView::position);

@@ -1,0 +1,118 @@
+package io.github.kafkatxn.contract.topic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.ClusterSettings;
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.contract.support.ProcessorFixture;
+import io.github.kafkatxn.contract.support.TopicsFixture;
+import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.ProcessorBuilder;
+import io.github.kafkatxn.processor.ProcessorListener;
+import io.github.kafkatxn.processor.Topic;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.serialization.Serdes;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * The admin requests of a processor share one connection for each broker. With transaction version 1, each commit needs
+ * one of them, and so would wait behind a request for each topic.
+ */
+@Tag("exhaustive")
+@Timeout(300)
+class ManyTopicsTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Topic<String, String> OUT = TopicsFixture.strings("out");
+
+    /** The ends of the client ids of a processor's admin clients. */
+    private static final String ADMIN_CLIENT = ".*/(admin|preflight|pattern-check|create-topics|topic-check)";
+
+    /** Each way asks its own questions for the start offsets. */
+    enum Inputs {
+        PATTERN_BY_DURATION,
+        NAMED_FROM_LATEST
+    }
+
+    private record Requests(long beforeStart, long start, long running) {}
+
+    @ParameterizedTest
+    @EnumSource
+    void aThousandTopicsNeedAboutAsManyAdminRequestsAsTen(Inputs inputs) {
+        Requests few = count(inputs, 10);
+        Requests many = count(inputs, 1_000);
+
+        String both = few + " with 10 topics, " + many + " with 1,000";
+        System.out.println(inputs + ": " + both);
+        assertThat(many.beforeStart).as(both).isLessThan(2 * few.beforeStart);
+        // A slower start has more rounds of the periodic questions.
+        assertThat(many.start).as(both).isLessThan(4 * few.start);
+        assertThat(many.running).as(both).isLessThan(4 * few.running);
+    }
+
+    private static Requests count(Inputs inputs, int topics) {
+        try (var kafka = ReferenceCluster.start(
+                ClusterSettings.builder().transactionVersion(1).build())) {
+            List<String> names = IntStream.range(0, topics)
+                    .mapToObj(number -> "orders-" + number)
+                    .toList();
+            kafka.createTopics(Stream.concat(names.stream(), Stream.of("out"))
+                    .map(name -> name + ":1")
+                    .toArray(String[]::new));
+            AtomicInteger lagRounds = new AtomicInteger();
+            var builder = builder(kafka, inputs, names).listener(new ProcessorListener() {
+                @Override
+                public void onLag(int lane, long offsets) {
+                    lagRounds.incrementAndGet();
+                }
+            });
+            try (Processor processor = builder.build()) {
+                processor.createTopics(TIMEOUT);
+                assertThat(processor.preflight(TIMEOUT, List.of("out")))
+                        .allMatch(problem -> problem.message().matches(".*(transaction.version=1|only one replica).*"));
+                long beforeStart = takeAdminRequests(kafka);
+
+                processor.start();
+                ProcessorFixture.whileRunning(
+                        processor, () -> kafka.state().offsets("g").size() >= topics);
+                long start = takeAdminRequests(kafka);
+
+                kafka.produce("orders-0", "key", "value");
+                int before = lagRounds.get();
+                ProcessorFixture.whileRunning(
+                        processor, () -> !kafka.records("out").isEmpty() && lagRounds.get() >= before + 2);
+                return new Requests(beforeStart, start, takeAdminRequests(kafka));
+            }
+        }
+    }
+
+    private static ProcessorBuilder<ExactlyOnceProcessor> builder(
+            ReferenceCluster kafka, Inputs inputs, List<String> names) {
+        var builder = ProcessorFixture.withLongTimeouts(ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g"))
+                .deadLetterTopic("dead")
+                .retryTopic("retry", Duration.ofMinutes(1))
+                .consumerProperty(
+                        "auto.offset.reset", inputs == Inputs.NAMED_FROM_LATEST ? "latest" : "by_duration:PT1H");
+        List<Topic<String, String>> topics = inputs == Inputs.NAMED_FROM_LATEST
+                ? names.stream().map(TopicsFixture::strings).toList()
+                : List.of(Topic.matching("orders-.+", Serdes::String, Serdes::String));
+        topics.forEach(
+                topic -> builder.on(topic, (record, outputs) -> outputs.send(OUT, record.key(), record.value())));
+        return builder;
+    }
+
+    private static long takeAdminRequests(ReferenceCluster kafka) {
+        long count = kafka.requests().list().stream()
+                .filter(request -> request.clientId().matches(ADMIN_CLIENT))
+                .count();
+        kafka.requests().clear();
+        return count;
+    }
+}
