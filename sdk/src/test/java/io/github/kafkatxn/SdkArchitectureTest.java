@@ -7,6 +7,8 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -17,8 +19,13 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
 
 /** Checks the dependencies between the packages, and the list of public types. */
 @AnalyzeClasses(packages = "io.github.kafkatxn", importOptions = DoNotIncludeTests.class)
@@ -131,6 +138,30 @@ class SdkArchitectureTest {
             .should()
             .dependOnClassesThat()
             .haveNameMatching(ROOT + "(deadletter.DeadLetters|processor.[A-Za-z]*Processor)([$].*)?");
+
+    @ArchTest
+    static final ArchRule onlyOnePackageUsesTheAdminClient = noClasses()
+            .that()
+            .resideOutsideOfPackage(ROOT + "internal.admin")
+            .should()
+            .dependOnClassesThat()
+            .areAssignableTo(Admin.class)
+            .because("ClusterAdmin asks for many topics at once, and copes with partitions without a leader");
+
+    /** The build compiles these modules later, so the rule reads their sources. */
+    @ArchTest
+    static void theOtherModulesDoNotUseTheAdminClient(JavaClasses unused) throws IOException {
+        for (String module : List.of("jdbc", "cli", "spring-boot-starter")) {
+            try (Stream<Path> files = Files.walk(Path.of(module, "src", "main", "java"))) {
+                assertThat(files.filter(Files::isRegularFile))
+                        .isNotEmpty()
+                        .allSatisfy(file -> assertThat(file)
+                                .content(UTF_8)
+                                .doesNotContainPattern(
+                                        "org[.]apache[.]kafka[.]clients[.]admin[.](Admin|(Kafka)?AdminClient)\\b"));
+            }
+        }
+    }
 
     @ArchTest
     static final ArchRule micrometerStaysOptional = noClasses()
