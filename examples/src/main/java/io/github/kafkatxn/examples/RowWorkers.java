@@ -22,6 +22,10 @@ public final class RowWorkers {
      * @param args bootstrap servers; the topics of the rows, the events and the dead letters; the names of the columns
      */
     public static void main(String[] args) {
+        if (args.length < 5) {
+            System.err.println("Arguments: BOOTSTRAP_SERVERS ROWS_TOPIC EVENTS_TOPIC DEAD_LETTER_TOPIC COLUMN...");
+            System.exit(2);
+        }
         Topic<String, String> rows = Topic.of(args[1], Serdes::String, Serdes::String);
         Topic<String, String> events = Topic.of(args[2], Serdes::String, Serdes::String);
         List<String> columns = List.of(args).subList(4, args.length);

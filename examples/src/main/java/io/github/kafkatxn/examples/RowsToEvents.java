@@ -41,7 +41,14 @@ public final class RowsToEvents implements RecordTransform<String, String> {
         outputs.send(events, event(row));
     }
 
-    private ProducerRecord<String, String> event(ConsumerRecord<String, String> row) {
+    /**
+     * Converts a row.
+     *
+     * @param row the input record
+     * @return its event
+     * @throws RejectedRecordException if the row is malformed
+     */
+    public ProducerRecord<String, String> event(ConsumerRecord<String, String> row) {
         try {
             List<String> fields = columns.size() == 1 ? List.of(row.value()) : Csv.fields(row.value());
             var event = new ProducerRecord<>(events.name(), fields.get(0), Json.object(columns, fields));
@@ -59,6 +66,10 @@ public final class RowsToEvents implements RecordTransform<String, String> {
      * @param args bootstrap servers; the topics of the rows, the events and the dead letters; the names of the columns
      */
     public static void main(String[] args) {
+        if (args.length < 5) {
+            System.err.println("Arguments: BOOTSTRAP_SERVERS ROWS_TOPIC EVENTS_TOPIC DEAD_LETTER_TOPIC COLUMN...");
+            System.exit(2);
+        }
         Topic<String, String> rows = Topic.of(args[1], Serdes::String, Serdes::String);
         Topic<String, String> events = Topic.of(args[2], Serdes::String, Serdes::String);
         List<String> columns = List.of(args).subList(4, args.length);
