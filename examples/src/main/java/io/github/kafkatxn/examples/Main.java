@@ -7,7 +7,8 @@ import java.io.PrintStream;
 
 /**
  * Runs {@link RowsToEvents} in several processes, makes processes and brokers fail, and counts the outputs. If the
- * first argument is {@code share}, it uses a share group, like {@link RowWorkers}.
+ * first argument is {@code share}, it uses a share group, like {@link RowWorkers}. If it is {@code loop}, it uses a
+ * {@code TransactionalLoop} instead of a processor.
  */
 public final class Main {
     private Main() {}

@@ -15,8 +15,10 @@ public final class Arguments {
     public static final String USAGE = """
             Runs an exactly-once application in several processes, makes processes and brokers fail, and counts the outputs.
 
-            mvn -q -pl examples -am compile exec:java [-Dexec.args="[share] OPTIONS"]
+            mvn -q -pl examples -am compile exec:java [-Dexec.args="[loop|share] OPTIONS"]
 
+              loop                          use a TransactionalLoop instead of a processor. The application itself sends
+                                            malformed rows to the dead-letter topic
               share                         use a share group (KIP-932): three instances share two partitions. They use
                                             KIP-1289 on the reference cluster, and a ledger topic on other brokers
 
@@ -48,7 +50,7 @@ public final class Arguments {
         APACHE
     }
 
-    private final boolean share;
+    private final Mode application;
     private @Nullable String bootstrapServers;
     private @Nullable Path input;
     private Kafka kafka = Kafka.REFERENCE;
@@ -58,8 +60,8 @@ public final class Arguments {
     private boolean keep;
     private boolean help;
 
-    private Arguments(boolean share) {
-        this.share = share;
+    private Arguments(Mode application) {
+        this.application = application;
     }
 
     /**
@@ -71,11 +73,7 @@ public final class Arguments {
      */
     public static Arguments parse(String... args) {
         Deque<String> left = new ArrayDeque<>(List.of(args));
-        boolean share = "share".equals(left.peekFirst());
-        if (share) {
-            left.removeFirst();
-        }
-        Arguments parsed = new Arguments(share);
+        Arguments parsed = new Arguments(application(left));
         Set<String> given = new HashSet<>();
         while (!left.isEmpty()) {
             String option = nextOption(left);
@@ -93,6 +91,15 @@ public final class Arguments {
                     "--keep needs --bootstrap-servers: the demo stops the brokers it starts");
         }
         return parsed;
+    }
+
+    /** Removes the first word if it names an application. */
+    private static Mode application(Deque<String> left) {
+        String first = left.peekFirst();
+        if (!"loop".equals(first) && !"share".equals(first)) {
+            return Mode.CONSUMER_GROUP;
+        }
+        return left.removeFirst().equals("loop") ? Mode.LOOP : Mode.SHARE_GROUP;
     }
 
     /** Removes the next option. If it has the form {@code --option=value}, its value becomes the next word. */
@@ -171,14 +178,12 @@ public final class Arguments {
     }
 
     Mode mode() {
-        if (!share) {
-            return Mode.CONSUMER_GROUP;
-        }
-        return bootstrapServers == null && kafka == Kafka.REFERENCE ? Mode.SHARE_GROUP : Mode.SHARE_GROUP_WITH_LEDGER;
+        boolean hasKip1289 = bootstrapServers == null && kafka == Kafka.REFERENCE;
+        return share() && !hasKip1289 ? Mode.SHARE_GROUP_WITH_LEDGER : application;
     }
 
     boolean share() {
-        return share;
+        return application.isShareGroup();
     }
 
     Optional<String> bootstrapServers() {

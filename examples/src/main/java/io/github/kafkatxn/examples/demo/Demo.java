@@ -136,17 +136,21 @@ public final class Demo {
     }
 
     private void startInstances(String servers, int count) {
-        List<String> args = Stream.concat(
-                        Stream.of(arguments.mode().name(), servers, resources.run()), rows.columns().stream())
-                .toList();
         IntStream.rangeClosed(1, count)
                 .mapToObj(number -> new InstanceProcess(
                         "instance " + number,
-                        ChildJvm.command(Instance.class, args),
+                        ChildJvm.command(Instance.class, instanceArguments(servers, number)),
                         logs.resolve("instance-" + number + ".log"),
                         signal))
                 .forEach(instances::add);
         instances.forEach(InstanceProcess::start);
+    }
+
+    private List<String> instanceArguments(String servers, int number) {
+        return Stream.concat(
+                        Stream.of(arguments.mode().name(), servers, resources.run(), Integer.toString(number)),
+                        rows.columns().stream())
+                .toList();
     }
 
     private void process(RowProducer producer, Optional<StartedKafka> kafka, DeadLetters letters) {
@@ -159,7 +163,12 @@ public final class Demo {
             console.line("       the backlog has come out, with " + outputs.dead() + " dead letters");
             console.line(instances.size() + " instances process " + arguments.rate() + " rows per second");
             producer.start(arguments.rate());
-            faults.run(letters);
+            faults.sendMalformedRows();
+            // A loop has no attempts and no replay, so an exception of a broken version would only end it.
+            if (arguments.mode() != Mode.LOOP) {
+                faults.deployBrokenVersion(letters);
+            }
+            faults.disturbProcesses();
             if (arguments.seconds() > 0) {
                 runAtFullSpeed(producer, faults);
             }

@@ -44,10 +44,8 @@ final class DemoFaults {
         this.console = console;
     }
 
-    void run(DeadLetters letters) {
-        awaitAllInstances();
-        sendMalformedRows();
-        deployBrokenVersion(letters);
+    /** Kills an instance, pauses another one, and kills a broker. */
+    void disturbProcesses() {
         awaitAllInstances();
         killInstance();
         awaitAllInstances();
@@ -57,7 +55,8 @@ final class DemoFaults {
         awaitAllInstances();
     }
 
-    private void sendMalformedRows() {
+    void sendMalformedRows() {
+        awaitAllInstances();
         int before = outputs.dead();
         for (int i = 0; i < MALFORMED; i++) {
             rows.send("\u0000\u0001 not a row");
@@ -67,7 +66,7 @@ final class DemoFaults {
     }
 
     /** Only a few rows may become dead letters. The others must wait for the good version. */
-    private void deployBrokenVersion(DeadLetters letters) {
+    void deployBrokenVersion(DeadLetters letters) {
         deploy(Version.BROKEN);
         console.line("FAULT  deployed a version that fails for every row");
         signal.await("rows wait because of maxDeadLettersInARow", LIMIT, () -> suspended() > 0);

@@ -21,8 +21,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 
 /**
  * One instance of the application, in a process of its own. It reports its counters on stdout. A line on stdin stops
- * its processor; if the line names a {@link Version}, that version starts. The process exits at the end of stdin, so
- * that it never outlives the demo.
+ * its processor or loop; if the line names a {@link Version}, that version starts. The process exits at the end of
+ * stdin, so that it never outlives the demo.
  */
 final class Instance {
     static final String REPORT = "report ";
@@ -30,25 +30,39 @@ final class Instance {
     static final String RUNS = "runs ";
     static final int MAX_DEAD_LETTERS_IN_A_ROW = 3;
 
+    /** The group removes a killed instance after this time. */
+    static final int SESSION_MILLIS = 6_000;
+
+    static final int HEARTBEAT_MILLIS = 500;
+
     private static final Duration REPORT_INTERVAL = Duration.ofMillis(200);
 
     private Instance() {}
 
-    /** The arguments are: the {@link Mode}, bootstrap servers, name of the run, names of the columns. */
+    /**
+     * The arguments are: the {@link Mode}, bootstrap servers, name of the run, number of the instance, names of the
+     * columns.
+     */
     public static void main(String[] args) throws InterruptedException {
         Resources resources = new Resources(args[2]);
-        List<String> columns = List.of(args).subList(3, args.length);
+        Mode mode = Mode.valueOf(args[0]);
+        RowsToEvents transform = new RowsToEvents(List.of(args).subList(4, args.length), resources.events());
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         TransactionMetrics metrics = TransactionMetrics.create(registry);
         BlockingQueue<String> requests = new LinkedBlockingQueue<>();
         Thread input = new Thread(() -> read(requests), "stdin");
         input.setDaemon(true);
         input.start();
+        if (mode == Mode.LOOP) {
+            new RowLoop(resources, transform, metrics)
+                    .run(args[1], args[3], requests::isEmpty, () -> print(REPORT + Report.line(registry)));
+            return;
+        }
         String request = Version.GOOD.name();
         while (!request.isEmpty()) {
             Version version = Version.valueOf(request);
-            try (Processor processor = builder(Mode.valueOf(args[0]), args[1], resources)
-                    .on(resources.rows(), version.of(new RowsToEvents(columns, resources.events())))
+            try (Processor processor = builder(mode, args[1], resources)
+                    .on(resources.rows(), version.of(transform))
                     .deadLetterTopic(resources.deadLetters().name())
                     .maxDeadLettersInARow(MAX_DEAD_LETTERS_IN_A_ROW)
                     // Fewer transactions, because the brokers and all instances share this machine.
@@ -80,14 +94,14 @@ final class Instance {
 
     private static ProcessorBuilder<? extends Processor> builder(Mode mode, String servers, Resources resources) {
         return switch (mode) {
-            // The group removes a killed instance after 6 s instead of 45 s.
             case CONSUMER_GROUP ->
                 ExactlyOnceProcessor.builder(servers, resources.group())
-                        .consumerProperty("session.timeout.ms", 6_000)
-                        .consumerProperty("heartbeat.interval.ms", 500);
+                        .consumerProperty("session.timeout.ms", SESSION_MILLIS)
+                        .consumerProperty("heartbeat.interval.ms", HEARTBEAT_MILLIS);
             case SHARE_GROUP -> ShareProcessor.builder(servers, resources.group());
             case SHARE_GROUP_WITH_LEDGER ->
                 ShareProcessor.builder(servers, resources.group()).ledgerTopicPrefix(resources.ledgerPrefix());
+            case LOOP -> throw new IllegalArgumentException("a loop has no processor");
         };
     }
 

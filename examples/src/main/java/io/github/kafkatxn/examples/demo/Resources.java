@@ -111,7 +111,7 @@ record Resources(String run) {
                     "create the ledger of " + run,
                     admin.createTopics(List.of(ledger)).all());
         }
-        if (mode != Mode.CONSUMER_GROUP) {
+        if (mode.isShareGroup()) {
             configureGroup(
                     admin,
                     Map.of(
@@ -157,7 +157,7 @@ record Resources(String run) {
     }
 
     void delete(Admin admin, Mode mode) {
-        boolean share = mode != Mode.CONSUMER_GROUP;
+        boolean share = mode.isShareGroup();
         if (share) {
             configureGroup(
                     admin,

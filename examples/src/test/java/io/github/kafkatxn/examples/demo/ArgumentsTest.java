@@ -33,6 +33,12 @@ class ArgumentsTest {
     }
 
     @Test
+    void loopComesFirstAndNeedsNoLedger() {
+        assertThat(Arguments.parse("loop", "--kafka=apache").mode()).isEqualTo(Mode.LOOP);
+        rejected("unknown argument share", "loop", "share");
+    }
+
+    @Test
     void takesAnInputAndACluster() {
         Arguments arguments =
                 Arguments.parse("--input", "in.csv", "--bootstrap-servers", "a:1,b:2", "--seconds", "7", "--keep");

@@ -28,8 +28,10 @@ abstract class DemoFixture {
         int status = new Demo(arguments, Rows.read(arguments.input()), print, print).run();
         String printed = out.toString(StandardCharsets.UTF_8);
         assertThat(status).as(printed).isZero();
-        // At most three instances write three letters each.
-        assertThat(printed).containsPattern("replayed ([1-9]|1\\d) dead letters of the broken version");
+        if (arguments.mode() != Mode.LOOP) {
+            // At most three instances write three letters each.
+            assertThat(printed).containsPattern("replayed ([1-9]|1\\d) dead letters of the broken version");
+        }
         return printed;
     }
 

@@ -16,6 +16,12 @@ class DemoOnReferenceClusterTest extends DemoFixture {
 
     @Test
     @Tag("exhaustive")
+    void aLoopIsExactlyOnce() {
+        assertExactlyOnceOn("reference", "loop");
+    }
+
+    @Test
+    @Tag("exhaustive")
     void aShareGroupIsExactlyOnce() {
         String printed = run("share", "--brokers", "1", "--seconds", "1");
 
