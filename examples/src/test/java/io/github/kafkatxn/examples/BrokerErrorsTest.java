@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * {@link ConsumeTransformProduce} writes every record exactly once, whichever request of its producer fails. The guide
- * about broker errors shows the actions that it has followed.
+ * {@link ActionFollower} writes every record exactly once, whichever request of its producer fails. The guide about
+ * broker errors shows the actions that it has followed.
  */
 @Timeout(600)
 @Tag("exhaustive")

@@ -21,8 +21,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * {@link ConsumeTransformProduce} copies the records of one partition to two others in turn, while one request of its
- * producer fails.
+ * {@link ActionFollower} copies the records of one partition to two others in turn, while one request of its producer
+ * fails.
  */
 final class FaultRun implements Runnable {
 
@@ -95,7 +95,7 @@ final class FaultRun implements Runnable {
         FaultRule rule = failure.plan().apply(request.select(cluster.faults(), id()));
         while (running.getAsBoolean()) {
             try {
-                new ConsumeTransformProduce(
+                new ActionFollower(
                                 consumerProperties(id()),
                                 input.topic(),
                                 order -> new ProducerRecord<>(

@@ -33,7 +33,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The code of the README and of the guide about the producer, except {@link ConsumeTransformProduce}. */
+/** Code of the README and of the guide about the producer. */
 @WithKafka
 @Timeout(120)
 @SuppressWarnings("FutureReturnValueIgnored") // the commit fails if a record was not delivered

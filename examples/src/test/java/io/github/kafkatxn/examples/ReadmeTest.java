@@ -28,7 +28,8 @@ class ReadmeTest {
 
     /** The classes whose code the guides quote. */
     private static final Pattern CODE = Pattern.compile("(ReadmeCode|MigrationCode|InDoubtCommitTest|Transfers"
-            + "|ConsumeTransformProduce|Bank|LocalKafka|OrderController|PaymentsApplication|SerdesContract|DatabaseTest"
+            + "|ActionFollower|LoopApp|SingleCallsApp|ShareApp|ProcessorApp|LoopAppTest"
+            + "|Bank|LocalKafka|OrderController|PaymentsApplication|SerdesContract|DatabaseTest"
             + "|AgentApplication|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|ProducerGuideTest"
             + "|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
 

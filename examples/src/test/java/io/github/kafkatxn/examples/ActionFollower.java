@@ -31,10 +31,10 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * An application to copy: reads records, transforms them and writes the results exactly once, without a processor.
- * After a failure, the action of the error decides what the loop does next. Use each object for one {@link #run()}.
+ * Makes the single calls of the producer, follows each {@link Action} literally, and reports each error, also those of
+ * a recovery. So it shows that the actions are sufficient. Use each object for one {@link #run()}.
  */
-public final class ConsumeTransformProduce {
+final class ActionFollower {
     private static final Duration PAUSE = Duration.ofMillis(100);
 
     private final KafkaConsumer<String, String> consumer;
@@ -43,7 +43,6 @@ public final class ConsumeTransformProduce {
     private final BooleanSupplier running;
     private TransactionalProducer<String, String> producer;
 
-    @SuppressWarnings("NullAway.Init") // every batch begins one
     private Transaction<String, String> transaction;
 
     /**
@@ -56,7 +55,7 @@ public final class ConsumeTransformProduce {
      * @param onFailure receives every failure, for example to log it
      * @param running returns false when the loop must end
      */
-    public ConsumeTransformProduce(
+    ActionFollower(
             Map<String, Object> consumerProperties,
             String topic,
             Function<ConsumerRecord<String, String>, ProducerRecord<String, String>> transform,
@@ -81,7 +80,7 @@ public final class ConsumeTransformProduce {
      *
      * @throws IllegalStateException if a person must change something. The message names it
      */
-    public void run() {
+    void run() {
         Runnable next = () -> repeat(producer::init); // the next step: init, a batch, or recovery
         try (consumer) {
             while (running.getAsBoolean()) {

@@ -1,0 +1,58 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+
+  <groupId>com.example</groupId>
+  <artifactId>quickstart</artifactId>
+  <version>1.0-SNAPSHOT</version>
+
+  <properties>
+    <kafka-txn.version>0.1.0-SNAPSHOT</kafka-txn.version>
+    <exec.mainClass>quickstart.LoopApp</exec.mainClass>
+    <maven.compiler.release>17</maven.compiler.release>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.github.kafkatxn</groupId>
+      <artifactId>kafka-txn-sdk</artifactId>
+      <version>${kafka-txn.version}</version>
+    </dependency>
+    <!-- The reference cluster. Give it the scope "test" when you have deleted Trial.java. -->
+    <dependency>
+      <groupId>io.github.kafkatxn</groupId>
+      <artifactId>kafka-txn-test</artifactId>
+      <version>${kafka-txn.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-simple</artifactId>
+      <version>2.0.20</version>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <version>5.14.4</version>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <version>3.16.0</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <version>3.6.1</version>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <version>3.6.3</version>
+      </plugin>
+    </plugins>
+  </build>
+</project>

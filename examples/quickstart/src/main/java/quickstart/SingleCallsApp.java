@@ -1,0 +1,113 @@
+package quickstart;
+
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.TxnException;
+import io.github.kafkatxn.result.TxnResult;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+
+/** Does the work of {@link LoopApp} with the single calls of the producer, in one transaction for each poll. */
+public final class SingleCallsApp {
+    public static void main(String[] args) throws InterruptedException {
+        Launcher.run(args, SingleCallsApp::run);
+    }
+
+    static void run(String servers, String instance, BooleanSupplier running) throws InterruptedException {
+        while (running.getAsBoolean()) {
+            try {
+                runWithNewClients(servers, instance, running);
+            } catch (TxnException e) {
+                if (e.error().action() == Action.STOP) {
+                    throw e; // A person must change what the message names.
+                }
+                // New clients recover from every other failure, also from a commit in doubt: init() ends the open
+                // transaction, and the consumer starts at the committed offsets.
+                Thread.sleep(1_000);
+            }
+        }
+    }
+
+    private static void runWithNewClients(String servers, String instance, BooleanSupplier running)
+            throws InterruptedException {
+        var settings = ProducerSettings.builder()
+                .bootstrapServers(servers)
+                .transactionalId("payments-" + instance)
+                .build();
+        Map<String, Object> properties = Map.of(
+                "bootstrap.servers", servers,
+                "group.id", "payments",
+                "enable.auto.commit", "false", // otherwise a failure loses records
+                "isolation.level", "read_committed",
+                "auto.offset.reset", "earliest");
+        try (var consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
+                var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
+            repeat(producer::init, running);
+            Uuid ordersId = topicId(servers, "orders"); // before the first poll, so that no record is older than the id
+            consumer.subscribe(List.of("orders"));
+            while (running.getAsBoolean()) {
+                var orders = consumer.poll(Duration.ofSeconds(1));
+                if (orders.isEmpty()) {
+                    continue;
+                }
+                var member = consumer.groupMetadata(); // later, the consumer may have lost these records
+                try (var transaction = repeat(producer::beginTransaction, running)) {
+                    for (var order : orders) {
+                        transaction.send(new ProducerRecord<>("payments", order.key(), "paid " + order.value()));
+                    }
+                    transaction.sendOffsetsToTransaction(orders.nextOffsets(), member, Map.of("orders", ordersId));
+                    repeat(transaction::commit, running); // also fails if a record or the offsets have failed
+                    System.out.println("Success: " + orders.count() + " orders, offsets by "
+                            + transaction.offsetsPath().orElseThrow());
+                }
+            }
+        }
+    }
+
+    /** Calls again while the action is {@code RETRY_CALL}. Throws a {@link TxnException} for any other failure. */
+    private static <T> T repeat(Supplier<TxnResult<T>> call, BooleanSupplier running) {
+        while (true) {
+            TxnResult<T> result = call.get();
+            result.error()
+                    .ifPresent(error ->
+                            System.out.println(kind(result) + ", " + error.action() + ": " + error.description()));
+            if (!result.action().equals(Optional.of(Action.RETRY_CALL)) || !running.getAsBoolean()) {
+                return result.orElseThrow();
+            }
+        }
+    }
+
+    /** The five kinds of failure (KIP-1050) say what has happened. Only the action says what to do next. */
+    private static String kind(TxnResult<?> result) {
+        return result.fold(
+                value -> "Success",
+                error -> "Retriable", // a temporary error
+                error -> "RefreshRetriable", // a leader, a coordinator or a topic id has changed
+                error -> "Abortable", // this transaction cannot commit
+                error -> "ApplicationRecoverable", // the client cannot recover by itself
+                error -> "InvalidConfiguration"); // a setting, a permission or a record is wrong
+    }
+
+    /** With this id, the broker rejects the offsets if the topic was deleted and created again (KIP-1319). */
+    private static Uuid topicId(String servers, String topic) throws InterruptedException {
+        try (var admin = Admin.create(Map.of("bootstrap.servers", servers))) {
+            var description = admin.describeTopics(List.of(topic)).allTopicNames();
+            return description.get().values().iterator().next().topicId();
+        } catch (ExecutionException e) {
+            throw new KafkaException("Cannot read the id of the topic " + topic + ".", e.getCause());
+        }
+    }
+}
