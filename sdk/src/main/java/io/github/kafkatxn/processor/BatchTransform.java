@@ -32,7 +32,7 @@ public interface BatchTransform<K, V> {
      * @throws Exception if the batch has failed. The processor then calls the transform again with one record at a
      *     time, to find the record that fails. If one of these calls fails because of an outage, the remaining records
      *     form a batch again after the outage. If that batch fails too, the processor calls the transform once for each
-     *     of them
+     *     of them. After {@link OutageException#forAllRecords}, it repeats the batch instead
      */
     void transform(List<ConsumerRecord<K, V>> records, Outputs outputs) throws Exception;
 }

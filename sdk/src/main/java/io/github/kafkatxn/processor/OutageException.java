@@ -59,6 +59,10 @@ public class OutageException extends RuntimeException {
      * receive a refusal themselves. Afterwards the lane runs half as many transforms at once as before, and raises that
      * number with each success.
      *
+     * <p>The lane repeats a refused call of a {@link BatchTransform} as a batch. The other system may count records
+     * instead of calls, so the lane halves its batches after every third refusal without a success. Each success lets
+     * them grow by a tenth.
+     *
      * @param message what has failed, for the log
      * @param cause the exception behind it, or null
      * @param retryAfter all records wait at least this long, but at most one day. A negative value means zero

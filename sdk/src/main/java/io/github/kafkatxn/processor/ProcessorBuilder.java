@@ -327,7 +327,8 @@ public final class ProcessorBuilder<P extends Processor> {
      * <p>Each attempt counts, and a batch counts as its number of records. The processor spaces the starts evenly,
      * catches up after a short gap, and makes its batches a twentieth of the limit at most. With a backlog and enough
      * {@link #parallelism}, it reaches more than 90 % of the limit. No second exceeds the limit by more than one batch.
-     * A waiting record uses no thread, and its {@link #transformTimeout} has not begun.
+     * A waiting record uses no thread, and its {@link #transformTimeout} has not begun. Retries get at most half of a
+     * lane's starts while other records of that lane wait.
      *
      * @param transformsPerSecond above 0; it can be a fraction
      * @return this

@@ -17,7 +17,9 @@ import io.github.kafkatxn.processor.WaitReason;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 
 /** A rate limit and a refusal of all records hold back every lane of a processor. */
@@ -75,6 +77,28 @@ class RateLimitTest extends ProcessorFixture {
         }));
 
         assertThat(calls).hasValue(1);
+    }
+
+    @Test
+    void aRefusedBatchIsRepeatedWithAllItsRecords() {
+        Topics topics = topics(1);
+        feed(topics, 0, 600);
+        List<List<Long>> calls = new CopyOnWriteArrayList<>();
+
+        start(withDefaults(topics).onBatch(topics.input(), (records, outputs) -> {
+            calls.add(records.stream().map(ConsumerRecord::offset).toList());
+            if (calls.size() % 2 == 1) {
+                throw OutageException.forAllRecords("429", null, Duration.ofMillis(10));
+            }
+            for (var record : records) {
+                topics.copy().transform(record, outputs);
+            }
+        }));
+
+        assertCopied(topics);
+        for (int refused = 0; refused < calls.size(); refused += 2) {
+            assertThat(calls.get(refused + 1)).containsAll(calls.get(refused));
+        }
     }
 
     @Test

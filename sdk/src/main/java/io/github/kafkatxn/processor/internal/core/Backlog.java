@@ -56,12 +56,15 @@ final class Backlog {
         return List.of();
     }
 
-    /** Like {@link #take}, when the delay of a record has ended. The record precedes others if the order allows it. */
+    /**
+     * Like {@link #take}, when the delay of a record has ended. The record precedes others if the order allows it,
+     * unless it begins a batch.
+     */
     List<BufferedRecord> takeDue(
-            BufferedRecord record, MemoryBudget memory, Witnesses witnesses, boolean parallel, long now) {
-        if (rules.order() == TransformOrder.PARTITION || !memory.hasRoomFor(record)) {
+            BufferedRecord record, MemoryBudget memory, Witnesses witnesses, boolean parallel, int most, long now) {
+        if (rules.order() == TransformOrder.PARTITION || record.joinsBatches() || !memory.hasRoomFor(record)) {
             putBack(record);
-            return take(memory, witnesses, parallel, 1, now);
+            return take(memory, witnesses, parallel, record.joinsBatches() ? most : 1, now);
         }
         record.moveTo(RecordState.WAITING);
         return keys.acquire(record, parallel) ? run(record, memory, 1) : List.of();
@@ -76,7 +79,8 @@ final class Backlog {
         }
         List<BufferedRecord> batch = new ArrayList<>(List.of(first));
         long room = memory.taskBytes() - first.size;
-        for (BufferedRecord next = front(); next != null && batch.size() < limit; next = front()) {
+        // The first record of a refused batch is a barrier, but only for the records after that batch.
+        for (BufferedRecord next = oldestWaiting(); next != null && batch.size() < limit; next = oldestWaiting()) {
             room -= next.size;
             // A batch has no gaps, because it commits as a whole.
             if (room < 0 || !next.joinsBatches() || next.number != first.number + batch.size()) {
@@ -111,8 +115,12 @@ final class Backlog {
     /** {@return the oldest waiting record; null if there is none before a barrier} */
     @Nullable
     BufferedRecord front() {
-        BufferedRecord oldest = returned.isEmpty() ? fresh : returned.peek();
+        BufferedRecord oldest = oldestWaiting();
         return oldest == null || barriers.isEmpty() || oldest.number <= barriers.first().number ? oldest : null;
+    }
+
+    private @Nullable BufferedRecord oldestWaiting() {
+        return returned.isEmpty() ? fresh : returned.peek();
     }
 
     /** {@return the next record that the order of a key or of the partition holds behind this one, or null} */
@@ -133,12 +141,12 @@ final class Backlog {
         runningTasks--;
         task.first.runsWith = List.of();
         for (int i = 0; i < task.records.size(); i++) {
-            if (task.records.get(i).is(RecordState.RUNNING)) {
-                putBack(task.records.get(i));
+            BufferedRecord record = task.records.get(i);
+            if (record.is(RecordState.RUNNING)) {
+                putBack(record);
+            } else if (!barriers.isEmpty() && record.is(RecordState.TRANSFORMED)) {
+                barriers.remove(record);
             }
-        }
-        if (!barriers.isEmpty() && task.first.is(RecordState.TRANSFORMED)) {
-            barriers.remove(task.first);
         }
         BufferedRecord unblocked = keys.release(task.first);
         if (unblocked != null) {

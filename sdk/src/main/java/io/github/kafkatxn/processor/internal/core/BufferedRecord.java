@@ -127,8 +127,14 @@ public final class BufferedRecord {
         retry = new RetryData(history, Batching.ALONE);
     }
 
+    /** The record waits for the end of an outage, and then begins a batch again. */
+    void batchRefused() {
+        retry = retry == null ? new RetryData(History.NONE, Batching.REFUSED) : retry;
+    }
+
     void batchFailed() {
-        retry = new RetryData(history(), retry == null ? Batching.SUSPECT : Batching.ALONE);
+        boolean isFirst = retry == null || retry.batching() == Batching.REFUSED;
+        retry = new RetryData(history(), isFirst ? Batching.SUSPECT : Batching.ALONE);
     }
 
     void rejoinBatches() {
@@ -138,7 +144,7 @@ public final class BufferedRecord {
     }
 
     boolean joinsBatches() {
-        return retry == null || retry.batching() == Batching.REJOINED;
+        return retry == null || retry.batching() == Batching.REJOINED || retry.batching() == Batching.REFUSED;
     }
 
     /** {@return topic, partition and offset, for messages} */

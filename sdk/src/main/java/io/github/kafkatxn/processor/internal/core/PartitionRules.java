@@ -25,6 +25,11 @@ public record PartitionRules(TransformOrder order, int recordsAtOnce, boolean us
         return new PartitionRules(order, 1, false, true);
     }
 
+    /** {@return whether one call of the transform receives all records of a task} */
+    boolean callsWithBatches() {
+        return recordsAtOnce > 1 && !usesDatabase;
+    }
+
     /** {@return these rules for a retry topic, whose records can have different transforms and times} */
     public PartitionRules oneByOne() {
         return new PartitionRules(order, 1, usesDatabase, reservesMemory);

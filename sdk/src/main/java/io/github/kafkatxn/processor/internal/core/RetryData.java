@@ -4,6 +4,8 @@ package io.github.kafkatxn.processor.internal.core;
 record RetryData(History history, Batching batching) {
     /** Whether the record may be part of a batch. */
     enum Batching {
+        /** Another system has refused the batch that began with this record, whatever its records were. */
+        REFUSED,
         /** Its batch has failed. If an outage was the cause, it joins a batch again afterwards. */
         SUSPECT,
         /**

@@ -9,7 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the partition of the next task. Urgent retries come first. Then the partitions take turns.
+ * Chooses the partition of the next task. Urgent retries come first. Then the partitions take turns. Under a rate
+ * limit, retries and other records alternate, because the retries of an outage could take every start.
  *
  * <p>A partition leaves the round when none of its records can start. Each event that can change this must
  * {@link #schedule} it again.
@@ -31,6 +32,7 @@ final class Scheduler {
     private final Witnesses witnesses;
     private final Throttle throttle;
     private final Concurrency concurrency;
+    private final BatchSize batchSize = new BatchSize();
 
     /** The partitions of retry topics whose next record is not due, and when it is. */
     private final Map<PartitionQueue, Long> held = new LinkedHashMap<>();
@@ -40,6 +42,7 @@ final class Scheduler {
     private final ArrayDeque<PartitionQueue> round = new ArrayDeque<>();
     private int takenInTurn;
     private long turnBegan;
+    private boolean retryStartedLast;
 
     Scheduler(
             List<PartitionQueue> partitions,
@@ -78,26 +81,34 @@ final class Scheduler {
 
     @Nullable
     Task next(long now) {
-        return concurrency.isExhausted() ? null : throttle.start(now, most -> choose(most, now));
+        return concurrency.isExhausted() ? null : throttle.start(now, allowed -> choose(allowed, now));
     }
 
-    private @Nullable Task choose(int most, long now) {
+    private @Nullable Task choose(int allowed, long now) {
         if (firstHeldUntil <= now) {
             scheduleHeld(now);
         }
-        List<BufferedRecord> records = takeProbe(now);
+        int most = Math.min(allowed, batchSize.limit());
+        boolean othersFirst = retryStartedLast && allowed < Integer.MAX_VALUE;
+        List<BufferedRecord> records = othersFirst ? takeInTurn(most, now) : List.of();
+        boolean isRetry = records.isEmpty();
         if (records.isEmpty()) {
-            records = takeRetry(now, true);
+            records = takeProbe(now);
+        }
+        if (records.isEmpty()) {
+            records = takeRetry(most, now, true);
         }
         if (records.isEmpty()) {
             records = takeInTurn(most, now);
+            isRetry = records.isEmpty();
         }
         if (records.isEmpty()) {
-            records = takeRetry(now, false);
+            records = takeRetry(most, now, false);
         }
         if (records.isEmpty()) {
             return null;
         }
+        retryStartedLast = isRetry;
         concurrency.started();
         memory.reserve(records);
         return new Task(records, now);
@@ -134,6 +145,7 @@ final class Scheduler {
 
     void succeeded() {
         concurrency.succeeded();
+        batchSize.succeeded();
     }
 
     /** Only this many of the first records of a task have reached the transform. */
@@ -147,6 +159,11 @@ final class Scheduler {
     void holdAll(Task task, Duration wait, long now) {
         throttle.holdUntil(now + wait.toNanos());
         concurrency.refused(task, now);
+    }
+
+    /** The batch of a task that {@link #holdAll} has received will be repeated. */
+    void repeatsBatch(Task task, long now) {
+        batchSize.refused(task, now);
     }
 
     /** {@return why the throttle holds back the waiting records, or null} */
@@ -191,7 +208,7 @@ final class Scheduler {
 
     private List<BufferedRecord> takeProbe(long now) {
         for (BufferedRecord due = guard.probe(now); due != null; due = guard.probe(now)) {
-            List<BufferedRecord> records = due.queue.backlog.takeDue(due, memory, witnesses, parallel, now);
+            List<BufferedRecord> records = due.queue.backlog.takeDue(due, memory, witnesses, parallel, 1, now);
             if (!records.isEmpty()) {
                 return records;
             }
@@ -199,9 +216,9 @@ final class Scheduler {
         return List.of();
     }
 
-    private List<BufferedRecord> takeRetry(long now, boolean onlyUrgent) {
+    private List<BufferedRecord> takeRetry(int most, long now, boolean onlyUrgent) {
         for (BufferedRecord due = retries.poll(now, onlyUrgent); due != null; due = retries.poll(now, onlyUrgent)) {
-            List<BufferedRecord> records = due.queue.backlog.takeDue(due, memory, witnesses, parallel, now);
+            List<BufferedRecord> records = due.queue.backlog.takeDue(due, memory, witnesses, parallel, most, now);
             if (!records.isEmpty()) {
                 return records;
             }

@@ -17,7 +17,8 @@ public interface Throttle {
     /**
      * Starts a task if a transform may start now, and counts its records.
      *
-     * @param next receives how many records the task may have; returns the task, or null if there is no work
+     * @param next receives how many records the task may have, or {@link Integer#MAX_VALUE} without a rate limit;
+     *     returns the task, or null if there is no work
      */
     @Nullable
     Task start(long now, IntFunction<@Nullable Task> next);

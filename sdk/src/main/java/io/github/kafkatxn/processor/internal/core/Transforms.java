@@ -143,10 +143,13 @@ final class Transforms {
     /** Carries out a verdict. */
     Consequence failed(Task task, Verdict verdict, Set<String> existingTopics, long now) {
         BufferedRecord record = task.first;
-        scheduler.called(task, 1);
         if (verdict instanceof Verdict.Outage outage && outage.ofAllRecords()) {
             scheduler.holdAll(task, outage.retryAfter(), now);
+            if (record.queue.rules.callsWithBatches() && record.joinsBatches()) {
+                return repeatBatch(task, outage, existingTopics, now);
+            }
         }
+        scheduler.called(task, 1);
         if (verdict instanceof Verdict.GiveUp giveUp) {
             Consequence.Leaves leaves = admit(task, giveUp, now);
             if (leaves != null) {
@@ -158,6 +161,15 @@ final class Transforms {
         Fate.Retry stored = record.queue.rules.usesDatabase() ? history.tooLargeMove() : null;
         record.failed(stored == null ? history : history.withRejection(stored.cause()));
         Consequence consequence = keep(task, verdict, existingTopics, now);
+        end(task);
+        return consequence;
+    }
+
+    /** A refusal of all records says nothing about those of this batch. Smaller tasks would only need more calls. */
+    private Consequence repeatBatch(Task task, Verdict.Outage refusal, Set<String> existingTopics, long now) {
+        scheduler.repeatsBatch(task, now);
+        task.first.batchRefused();
+        Consequence consequence = keep(task, refusal, existingTopics, now);
         end(task);
         return consequence;
     }

@@ -108,6 +108,7 @@ final class FailedTasks {
      * If another system has refused all records, the task fails at once. A smaller task would be one more call before
      * the time that the system has named.
      *
+     * @param suspects the records that get tasks of their own afterwards
      * @return whether the task has ended
      */
     private boolean endsAsRefused(Task task, List<BufferedRecord> suspects, Throwable failure) {
@@ -120,7 +121,7 @@ final class FailedTasks {
     }
 
     void batchFailed(Task task, Throwable failure) {
-        if (endsAsRefused(task, task.records, failure)) {
+        if (endsAsRefused(task, List.of(), failure)) {
             return;
         }
         batchLog.failed(task.records, WrappedThrowable.unwrap(failure));

@@ -15,6 +15,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ThrottleTest extends CoreFixture {
     private static final long SEED = 1;
@@ -141,7 +143,7 @@ class ThrottleTest extends CoreFixture {
     @Test
     void theRecordsBeforeARefusedOneGetADatabaseTransactionOfTheirOwn() {
         core = lane(1);
-        poll(assign("in", PartitionRules.ofBatches(TransformOrder.KEY)), 250);
+        poll(assign("in", PartitionRules.DATABASE), 250);
         Task batch = core.workers().nextTask(now);
 
         core.workers().suspect(List.of(batch.records.get(100)));
@@ -150,6 +152,108 @@ class ThrottleTest extends CoreFixture {
 
         assertThat(transformNext()).isEqualTo(batch.records.subList(0, 1));
         assertThat(transformNext()).isEqualTo(batch.records.subList(1, 100));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 20})
+    void underALimitRetriesGetHalfOfTheStartsWhileOtherRecordsWait(int workers) {
+        core = lane(workers);
+        limit.set(5, now);
+        for (int i = 0; i < 12; i++) {
+            poll(assign("down", PartitionRules.ofRecords(TransformOrder.KEY)), 5);
+        }
+        for (int i = 0; i < 100; i++) {
+            failNextOf("down");
+        }
+        poll(assign(), 100);
+
+        assertThat(Stream.generate(() -> failNextOf("down")).limit(100))
+                .filteredOn("in"::equals)
+                .hasSize(50);
+    }
+
+    /** Runs the next task, which has an outage if it is of this topic. Returns its topic. */
+    private String failNextOf(String topic) {
+        Task task = awaitTask();
+        String own = task.first.queue.partition.topic();
+        now += millis(20);
+        if (own.equals(topic)) {
+            core.workers().failed(task, OUTAGE, Set.of(), now);
+        } else {
+            core.workers().transformed(task, outputs(1));
+        }
+        return own;
+    }
+
+    @ParameterizedTest
+    @EnumSource(TransformOrder.class)
+    void aRefusedBatchIsRepeatedAsItWas(TransformOrder order) {
+        core = lane(1);
+        List<BufferedRecord> records = poll(assign("in", PartitionRules.ofBatches(order)), 1_000);
+
+        for (int from = 0; from < 1_000; from += 250) {
+            failNext(REFUSAL, 1);
+            failNext(REFUSAL, 1);
+            now += 5 * SECOND;
+            assertThat(transformNext()).isEqualTo(records.subList(from, from + 250));
+        }
+        assertThat(core.workers().hasOutage()).isFalse();
+    }
+
+    @Test
+    void batchesOfOnePartitionThatAreRefusedTogetherCountOnceAndStayBatches() {
+        core = lane(4);
+        poll(assign("in", PartitionRules.ofBatches(TransformOrder.NONE)), 1_000);
+        List<Task> refused = startAll();
+        now++;
+
+        refused.forEach(task -> core.workers().failed(task, REFUSAL, Set.of(), now));
+        now += 5 * SECOND;
+
+        assertThat(Stream.generate(() -> transformNext().size()).limit(5)).containsExactly(250, 250, 250, 250, 0);
+    }
+
+    @Test
+    void everyThirdRefusalWithoutASuccessHalvesTheBatchesAndSuccessesLetThemGrow() {
+        core = lane(1);
+        poll(assign("in", PartitionRules.ofBatches(TransformOrder.KEY)), 5_000);
+        List<Integer> refused = new ArrayList<>();
+
+        for (int i = 0; i < 6; i++) {
+            Task task = awaitTask();
+            refused.add(task.records.size());
+            core.workers().failed(task, REFUSAL, Set.of(), ++now);
+        }
+        now += 5 * SECOND;
+
+        assertThat(refused).containsExactly(250, 250, 250, 125, 125, 125);
+        assertThat(Stream.generate(() -> transformNext().size()).limit(20))
+                .startsWith(62, 68)
+                .isSorted()
+                .endsWith(250);
+    }
+
+    @Test
+    void aRepeatedBatchThatFailsForAnotherReasonIsSplit() {
+        core = lane(1);
+        List<BufferedRecord> records = poll(assign("in", PartitionRules.ofBatches(TransformOrder.KEY)), 3);
+        failNext(REFUSAL, 1);
+        Task repeated = awaitTask();
+
+        core.workers().split(repeated, repeated.records);
+
+        assertThat(repeated.records).isEqualTo(records);
+        assertThat(transformNext()).containsExactly(records.get(0));
+        assertThat(transformAll()).isEqualTo(records.subList(1, 3));
+    }
+
+    private Task awaitTask() {
+        Task task = core.workers().nextTask(now);
+        while (task == null) {
+            now = core.workers().nextTaskAt();
+            task = core.workers().nextTask(now);
+        }
+        return task;
     }
 
     /** Each of 40 workers asks for a task. */

@@ -221,6 +221,11 @@ final class SimulatedWorker {
     private void fail(List<BufferedRecord> suspects, Exception thrown) {
         if (suspects.equals(List.of(task.first))) {
             fail(thrown);
+        } else if (rules.refusesAllRecords(task.first, task.history, thrown)) {
+            if (world.shape.transform() == World.Transform.DATABASE) {
+                core.workers().suspect(suspects);
+            }
+            fail(thrown);
         } else {
             world.note("batch failed", suspects);
             core.workers().split(task, suspects);
