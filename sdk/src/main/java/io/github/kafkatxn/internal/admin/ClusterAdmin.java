@@ -7,7 +7,6 @@ import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.wire.Deadline;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,7 +14,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeFeaturesOptions;
@@ -33,7 +31,6 @@ import org.apache.kafka.common.config.ConfigResource;
  * }</pre>
  */
 public final class ClusterAdmin implements AutoCloseable {
-    private static final int METADATA_MILLIS = 10_000;
     private static final Duration FIRST_PAUSE = Duration.ofMillis(20);
     private static final Duration LONGEST_PAUSE = Duration.ofMillis(200);
 
@@ -61,11 +58,7 @@ public final class ClusterAdmin implements AutoCloseable {
      *     of that deadline
      */
     public static ClusterAdmin lasting(Map<String, Object> properties, Predicate<Duration> endsEarly) {
-        Map<String, Object> own = new HashMap<>(properties);
-        // After a refused request for metadata, such as one with an expired token, Kafka's client fails each call at
-        // once until that metadata is due again, by default for 5 minutes.
-        own.put(AdminClientConfig.METADATA_MAX_AGE_CONFIG, METADATA_MILLIS);
-        return new ClusterAdmin(own, endsEarly);
+        return new ClusterAdmin(properties, endsEarly);
     }
 
     /**
