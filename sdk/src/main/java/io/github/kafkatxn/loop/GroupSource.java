@@ -41,6 +41,7 @@ final class GroupSource<K, V, P, Q> implements Source<K, V, LoopOutputs<P, Q>>, 
     private final Wakeup wakeup;
     private final InputTopicIds topics;
     private final PausedPartitions paused;
+    private final ConsumerRenewal renewal;
 
     /** The first record of each partition that is not committed. */
     private final Map<TopicPartition, OffsetAndMetadata> firsts = new HashMap<>();
@@ -70,6 +71,7 @@ final class GroupSource<K, V, P, Q> implements Source<K, V, LoopOutputs<P, Q>>, 
         this.factory = factory;
         this.producer = producer;
         this.wakeup = wakeup;
+        this.renewal = new ConsumerRenewal(settings, false);
         this.topics = new InputTopicIds(admin, settings.topics());
         this.paused = new PausedPartitions(settings, producer, admin, topics, this::send);
     }
@@ -83,6 +85,10 @@ final class GroupSource<K, V, P, Q> implements Source<K, V, LoopOutputs<P, Q>>, 
             topics.checkInBackground();
             records = take(deadline.within(Wakeup.STEP).remaining(), limit);
             paused.update(consumer());
+            if (records.isEmpty()) {
+                // A refused consumer may report nothing, so a long wait must look for itself.
+                recover();
+            }
         } while (records.isEmpty() && !deadline.hasPassed() && !wakeup.isSet());
         return records;
     }
@@ -93,14 +99,19 @@ final class GroupSource<K, V, P, Q> implements Source<K, V, LoopOutputs<P, Q>>, 
         if (failure != null) {
             throw failure;
         }
+        if (consumer != null && renewal.beginIfDue(() -> member == null ? "" : member.memberId())) {
+            close(ConsumerRenewal.CLOSE_TIMEOUT);
+        }
         if (mustReplace) {
             // A new consumer has no fetched records, positions or leader epochs of a deleted topic.
             close();
             mustReplace = false;
         }
         if (consumer == null) {
+            renewal.requireAccess();
             paused.forget(topics.refresh());
             consumer = factory.get();
+            renewal.watch(consumer.metrics().values());
             consumer.subscribe(topics.topics(), this);
         }
         if (mustRewind) {
@@ -242,9 +253,12 @@ final class GroupSource<K, V, P, Q> implements Source<K, V, LoopOutputs<P, Q>>, 
 
     @Override
     public void close() {
+        close(producer.settings().closeTimeout());
+    }
+
+    private void close(Duration timeout) {
         Consumer<K, V> closing = consumer;
         if (closing != null) {
-            Duration timeout = producer.settings().closeTimeout();
             Utils.closeQuietly(() -> closing.close(CloseOptions.timeout(timeout)), "consumer");
         }
         consumer = null;

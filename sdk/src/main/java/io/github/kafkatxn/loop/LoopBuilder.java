@@ -143,6 +143,7 @@ public final class LoopBuilder<K, V> {
         ClusterAdmin admin = admin(input, wakeup);
         Source<I, J, ShareOutputs<K, V>> source = new ShareSource<>(
                 new ShareStart(input, admin, configuresGroup),
+                new ConsumerRenewal(input, true),
                 configured(keyDeserializer, input, true),
                 configured(valueDeserializer, input, false),
                 producer,
@@ -158,7 +159,7 @@ public final class LoopBuilder<K, V> {
     private static <T> Deserializer<T> configured(
             Supplier<? extends Deserializer<T>> factory, LoopConsumerSettings input, boolean isKey) {
         Deserializer<T> deserializer = factory.get();
-        deserializer.configure(new HashMap<>(input.properties()), isKey);
+        deserializer.configure(new HashMap<>(input.deserializerProperties()), isKey);
         return deserializer;
     }
 }

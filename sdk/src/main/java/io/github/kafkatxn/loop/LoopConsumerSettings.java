@@ -22,11 +22,17 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
-/** The checked settings of the consumer of a loop. */
+/**
+ * The checked settings of the consumer of a loop.
+ *
+ * @param properties for a client, which resolves the variables of credentials itself
+ * @param deserializerProperties the same without any variable
+ */
 record LoopConsumerSettings(
         String groupId,
         List<String> topics,
         Map<String, Object> properties,
+        Map<String, Object> deserializerProperties,
         boolean resetsToEarliest,
         int maxPollRecords,
         TimeLimit pollInterval) {
@@ -42,12 +48,13 @@ record LoopConsumerSettings(
         require(!topics.isEmpty(), "a loop needs at least one input topic");
         topics.forEach(topic -> PropertyChecks.checkTopicName("the input topic", topic));
 
-        Map<String, Object> all = Bootstrap.connectionProperties(producer.properties());
+        Map<String, Object> unresolved =
+                Bootstrap.connectionProperties(ConfigVariables.forClient(producer.properties()));
         // The producer's values of these suit transactions, not fetches.
-        all.remove(ConsumerConfig.RETRY_BACKOFF_MS_CONFIG);
-        all.remove(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG);
-        all.putAll(given);
-        all = new HashMap<>(ConfigVariables.resolve(all));
+        unresolved.remove(ConsumerConfig.RETRY_BACKOFF_MS_CONFIG);
+        unresolved.remove(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG);
+        unresolved.putAll(given);
+        Map<String, Object> all = new HashMap<>(ConfigVariables.resolve(unresolved));
         String group = groupId.trim();
         Object other = all.put(ConsumerConfig.GROUP_ID_CONFIG, group);
         require(
@@ -73,6 +80,7 @@ record LoopConsumerSettings(
         return new LoopConsumerSettings(
                 group,
                 topics.stream().distinct().toList(),
+                ConfigVariables.keepInCredentials(all, unresolved),
                 Map.copyOf(all),
                 "earliest".equals(parsed.get(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG)),
                 (Integer) Objects.requireNonNull(parsed.get(ConsumerConfig.MAX_POLL_RECORDS_CONFIG)),

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.loop;
 
+import io.github.kafkatxn.internal.config.ClientCreationException;
 import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.failure.OutageExceptions;
 import io.github.kafkatxn.result.Action;
@@ -14,6 +15,7 @@ import io.github.kafkatxn.result.internal.ErrorBuilder;
 import io.github.kafkatxn.result.internal.ErrorText;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.SerializationException;
 
 /** The errors that a loop returns. */
@@ -42,6 +44,25 @@ final class LoopErrors {
         return error.action() == Action.STOP
                 ? Advice.forCaller(error, Advice.Caller.PROCESSOR)
                 : ErrorBuilder.from(error).nextStep(CALL_AGAIN).build();
+    }
+
+    /** {@return whether a new client may avoid this error} A key store can be incomplete while it is renewed. */
+    static boolean isOfCredentials(TxnError error) {
+        return error.cause() instanceof AuthenticationException || error.cause() instanceof ClientCreationException;
+    }
+
+    /** {@return the error with the action that the loop takes instead of {@code STOP}} */
+    static TxnError withNewClient(TxnError error) {
+        return new TxnError(
+                error.operation(),
+                error.category(),
+                Action.RECREATE,
+                error.cause(),
+                error.partitions(),
+                error.inDoubt(),
+                error.recordLevel(),
+                error.description(),
+                CALL_AGAIN);
     }
 
     static TxnError stop(Operation operation, Throwable cause, String remedy) {

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.loop;
 
+import io.github.kafkatxn.internal.client.ClientRenewal;
 import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.failure.FencingCounter;
 import io.github.kafkatxn.producer.ProducerSettings;
@@ -33,6 +34,7 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
     private final BatchSize batchSize;
     private final Function<ProducerSettings, TransactionalProducer<K, V>> factory;
     private final Wakeup wakeup;
+    private final ClientRenewal renewal;
     private final FencingCounter fencings = new FencingCounter(0);
 
     private @Nullable TransactionalProducer<K, V> producer;
@@ -54,6 +56,7 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
             ProducerSettings settings, Function<ProducerSettings, TransactionalProducer<K, V>> factory, Wakeup wakeup) {
         this.batchSize = new BatchSize(settings);
         this.factory = factory;
+        this.renewal = new ClientRenewal("the producer " + settings.transactionalId());
         this.wakeup = wakeup;
     }
 
@@ -63,7 +66,10 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
 
     /** Makes sure that the producer can begin a transaction, and that all earlier ones have ended. */
     void prepare() {
-        if (producer != null && !batchSize.shrinks(producer) && producer.init().isSuccess()) {
+        if (producer != null
+                && !renewal.beginIfDue()
+                && !batchSize.shrinks(producer)
+                && producer.init().isSuccess()) {
             return;
         }
         discard();
@@ -76,6 +82,7 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
                 wakeup();
             }
             next.init().orElseThrow();
+            renewal.watch(next.metrics().values());
         } catch (RuntimeException e) {
             discard();
             throw e;

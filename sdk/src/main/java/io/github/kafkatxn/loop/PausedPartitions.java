@@ -2,6 +2,7 @@ package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.config.ConfigVariables;
 import io.github.kafkatxn.internal.topic.OffsetsByTopicId;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.producer.Transaction;
@@ -177,7 +178,8 @@ final class PausedPartitions {
         Deadline deadline = Deadline.in(CALL_TIMEOUT);
         String group = settings.groupId();
         if (coordinator.isPresent()) {
-            try (StableOffsets offsets = new StableOffsets(producer.settings().properties())) {
+            try (StableOffsets offsets = new StableOffsets(
+                    ConfigVariables.forClient(producer.settings().properties()))) {
                 return offsets.fetch(coordinator.get(), group, partitions, deadline);
             }
         }

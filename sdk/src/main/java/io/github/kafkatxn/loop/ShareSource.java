@@ -5,6 +5,7 @@ import io.github.kafkatxn.internal.record.RecordData;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.share.ShareAcknowledgements;
+import io.github.kafkatxn.share.ShareGroupMetadata;
 import io.github.kafkatxn.share.TransactionalShareConsumer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,6 +34,7 @@ final class ShareSource<K, V, P, Q> implements Source<K, V, ShareOutputs<P, Q>> 
     private static final int DEFAULT_LOCK_MILLIS = 30_000;
 
     private final Supplier<TransactionalShareConsumer<byte[], byte[]>> factory;
+    private final ConsumerRenewal renewal;
     private final Deserializer<K> keys;
     private final Deserializer<V> values;
     private final LoopProducer<P, Q> producer;
@@ -56,11 +58,13 @@ final class ShareSource<K, V, P, Q> implements Source<K, V, ShareOutputs<P, Q>> 
     /** @param factory checks the brokers, and returns a consumer that has subscribed */
     ShareSource(
             Supplier<TransactionalShareConsumer<byte[], byte[]>> factory,
+            ConsumerRenewal renewal,
             Deserializer<K> keys,
             Deserializer<V> values,
             LoopProducer<P, Q> producer,
             Wakeup wakeup) {
         this.factory = factory;
+        this.renewal = renewal;
         this.keys = keys;
         this.values = values;
         this.producer = producer;
@@ -80,22 +84,35 @@ final class ShareSource<K, V, P, Q> implements Source<K, V, ShareOutputs<P, Q>> 
             if (deadline.hasPassed() || wakeup.isSet()) {
                 break;
             }
+            if (acquired.isEmpty()) {
+                // A refused consumer may report nothing, so a long wait must look for itself.
+                recover();
+            }
         }
         return take(limit);
     }
 
     private void recover() {
+        if (consumer != null && renewal.beginIfDue(this::memberId)) {
+            closeConsumer(ConsumerRenewal.CLOSE_TIMEOUT);
+        }
         if (mustReplace || (!acquired.isEmpty() && locks.hasPassed())) {
-            closeConsumer();
+            closeConsumer(producer.settings().closeTimeout());
             mustReplace = false;
         }
         if (consumer == null) {
+            renewal.requireAccess();
             consumer = factory.get();
+            renewal.watch(consumer.metrics().values());
         }
         if (pending != null) {
             consumer().takeBack(pending);
             pending = null;
         }
+    }
+
+    private String memberId() {
+        return consumer().shareGroupMetadata().fold(ShareGroupMetadata::memberId, unknown -> "");
     }
 
     /** An unreadable record fails the call only when the member has no other records, which would use up deliveries. */
@@ -187,16 +204,16 @@ final class ShareSource<K, V, P, Q> implements Source<K, V, ShareOutputs<P, Q>> 
 
     @Override
     public void close() {
-        closeConsumer();
+        closeConsumer(producer.settings().closeTimeout());
         Utils.closeQuietly(keys, "key deserializer");
         Utils.closeQuietly(values, "value deserializer");
     }
 
     /** The broker releases all records of the member. */
-    private void closeConsumer() {
+    private void closeConsumer(Duration timeout) {
         TransactionalShareConsumer<byte[], byte[]> closing = consumer;
         if (closing != null) {
-            Utils.closeQuietly(() -> closing.close(producer.settings().closeTimeout()), "share consumer");
+            Utils.closeQuietly(() -> closing.close(timeout), "share consumer");
         }
         consumer = null;
         pending = null;

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.failure.AccessRefusals;
 import io.github.kafkatxn.internal.failure.AcknowledgementErrors;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.loop.Source.Ending;
@@ -55,6 +56,7 @@ public final class TransactionalLoop<K, V, O> implements AutoCloseable {
     private final Wakeup wakeup;
     private final TransactionSize size;
     private final TimeLimit transactionTimeout;
+    private final AccessRefusals refusals = new AccessRefusals(LONGEST_TIMEOUT);
 
     /** Held during a call, so that {@link #close()} can wait for it. Guards the fields below and all parts. */
     private final ReentrantLock lock = new ReentrantLock();
@@ -125,6 +127,9 @@ public final class TransactionalLoop<K, V, O> implements AutoCloseable {
      * <p>After a failure, the next call first waits, and then recovers. That wait doubles with each failure, up to 5 s.
      * Each request to the brokers can take the {@linkplain ProducerSettings#callTimeout() call timeout}.
      *
+     * <p>If the brokers refuse the login of a loop that has already polled, it replaces the refused clients, which
+     * reads renewed key stores and passwords. It returns {@code STOP} if the refusals last for 5 minutes.
+     *
      * <p>If the code needs more than a quarter of {@code transaction.timeout.ms}, {@code max.poll.interval.ms} or the
      * lock duration of a share group, or if it throws, the next transactions have fewer records.
      *
@@ -187,6 +192,7 @@ public final class TransactionalLoop<K, V, O> implements AutoCloseable {
             throws E {
         producer.prepare();
         List<ConsumerRecord<K, V>> records = source.poll(timeout, size.limit());
+        refusals.started(System.nanoTime());
         if (records.isEmpty()) {
             return Committed.NOTHING;
         }
@@ -232,8 +238,9 @@ public final class TransactionalLoop<K, V, O> implements AutoCloseable {
                         Duration.ofNanos(progress.workNanos),
                         timeLimit(),
                         failure);
-        TxnError error = LoopErrors.forCaller(
-                undo(failure, !isInputOutdated(failure)).or(() -> tooSlow).orElse(failure));
+        TxnError error = LoopErrors.forCaller(undo(failure, !isInputOutdated(failure))
+                .or(() -> tooSlow)
+                .orElseGet(() -> awaitsCredentials(failure) ? LoopErrors.withNewClient(failure) : failure));
         if (error.action() == Action.STOP) {
             stop(error);
         } else if (wakeup.isSet() && progress.records == 0) {
@@ -255,6 +262,13 @@ public final class TransactionalLoop<K, V, O> implements AutoCloseable {
         source.failed(end.inDoubt() ? Ending.IN_DOUBT : withoutCommit);
         backoff = Deadline.in(Duration.ofMillis(BACKOFF.apply(Math.min(++failures, 20))));
         return end.stop();
+    }
+
+    /** The clients that a broker has refused are replaced anyway. This decides only whether the loop stops. */
+    private boolean awaitsCredentials(TxnError error) {
+        return error.action() == Action.STOP
+                && LoopErrors.isOfCredentials(error)
+                && refusals.tolerateLogin(System.nanoTime());
     }
 
     private static boolean isInputOutdated(TxnError error) {

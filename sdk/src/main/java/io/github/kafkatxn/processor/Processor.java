@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.deadletter.DeadLetters;
 import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.failure.AccessRefusals;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.internal.Lane;
@@ -12,7 +13,6 @@ import io.github.kafkatxn.processor.internal.cluster.ProcessorTopics;
 import io.github.kafkatxn.processor.internal.core.StopReasons;
 import io.github.kafkatxn.processor.internal.ledger.Ledgers;
 import io.github.kafkatxn.processor.internal.preflight.Preflight;
-import io.github.kafkatxn.processor.internal.rules.AccessRefusals;
 import io.github.kafkatxn.processor.internal.settings.Checks;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.Clock;

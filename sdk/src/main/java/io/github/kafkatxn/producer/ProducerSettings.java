@@ -78,7 +78,8 @@ public final class ProducerSettings {
         this.transactionalId = String.valueOf(resolved.get(ProducerConfig.TRANSACTIONAL_ID_CONFIG))
                 .trim();
         this.given = Map.copyOf(builder.properties);
-        this.properties = Map.copyOf(ProducerProperties.effective(resolved, transactionalId, callTimeout));
+        this.properties =
+                ConfigVariables.remember(ProducerProperties.effective(resolved, transactionalId, callTimeout), given);
         this.transactionTimeout = ProducerProperties.check(properties, callTimeout);
         this.closeTimeout = builder.closeTimeout;
         this.retry = builder.retry;
@@ -143,7 +144,7 @@ public final class ProducerSettings {
 
     /** {@return the {@link #properties()} for a new client, which resolves the variables of credentials again} */
     Map<String, Object> clientProperties() {
-        return ConfigVariables.keepInCredentials(properties, given);
+        return ConfigVariables.forClient(properties);
     }
 
     /** {@return {@code transaction.timeout.ms}: after that long the broker aborts an open transaction by itself} */

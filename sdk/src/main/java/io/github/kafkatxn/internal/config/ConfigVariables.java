@@ -1,11 +1,14 @@
 package io.github.kafkatxn.internal.config;
 
+import java.util.AbstractMap;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
+import org.jspecify.annotations.Nullable;
 
 /** Replaces variables such as <code>${env:NAME}</code> with the values of {@code config.providers}. */
 public final class ConfigVariables {
@@ -50,5 +53,50 @@ public final class ConfigVariables {
             }
         });
         return Map.copyOf(properties);
+    }
+
+    /**
+     * {@return an unchangeable copy of resolved properties, which {@link #forClient} recognises}
+     *
+     * @param resolved the properties with the values
+     * @param given the properties of the application
+     */
+    public static Map<String, Object> remember(Map<String, Object> resolved, Map<String, Object> given) {
+        return new Resolved(Map.copyOf(resolved), keepInCredentials(resolved, given));
+    }
+
+    /**
+     * {@return the properties for a new client, as {@link #keepInCredentials} returns them}
+     *
+     * @param properties the return value of {@link #remember}, such as {@code ProducerSettings.properties()}
+     */
+    public static Map<String, Object> forClient(Map<String, Object> properties) {
+        return properties instanceof Resolved resolved ? resolved.forClient : properties;
+    }
+
+    /** Applications and serializers need the values, but other packages of the SDK also need the variables. */
+    private static final class Resolved extends AbstractMap<String, Object> {
+        private final Map<String, Object> values;
+        private final Map<String, Object> forClient;
+
+        Resolved(Map<String, Object> values, Map<String, Object> forClient) {
+            this.values = values;
+            this.forClient = forClient;
+        }
+
+        @Override
+        public Set<Entry<String, Object>> entrySet() {
+            return values.entrySet();
+        }
+
+        @Override
+        public @Nullable Object get(Object name) {
+            return values.get(name);
+        }
+
+        @Override
+        public boolean containsKey(Object name) {
+            return values.containsKey(name);
+        }
     }
 }

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal;
 
+import io.github.kafkatxn.internal.failure.AccessRefusals;
 import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
@@ -24,7 +25,6 @@ import io.github.kafkatxn.processor.internal.input.PartitionEnds;
 import io.github.kafkatxn.processor.internal.input.ShareInput;
 import io.github.kafkatxn.processor.internal.ledger.LaneLedger;
 import io.github.kafkatxn.processor.internal.ledger.Ledgers;
-import io.github.kafkatxn.processor.internal.rules.AccessRefusals;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.BatchLog;
 import io.github.kafkatxn.processor.internal.shell.Clock;

@@ -94,7 +94,7 @@ class EngineArchitectureTest {
                     RULES + "\\..*",
                     "org\\.jspecify\\..*",
                     "org\\.apache\\.kafka\\..*\\.(ConsumerRecord|ProducerRecord|OffsetAndMetadata|TopicPartition|Uuid|Headers?)",
-                    "io\\.github\\.kafkatxn\\.(result\\..*|.*\\.(StopReason.*|TransformOrder|WaitReason|Causes|FencingCounter|ErrorBuilder|Advice.*))",
+                    "io\\.github\\.kafkatxn\\.(result\\..*|.*\\.(StopReason.*|TransformOrder|WaitReason|Causes|AccessRefusals|FencingCounter|ErrorBuilder|Advice.*))",
                     LEDGER_CORE + "\\..*",
                     CORE + "\\..*"));
 

@@ -18,26 +18,34 @@ import io.github.kafkatxn.contract.support.ShareFixture;
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.loop.LoopOutputs;
+import io.github.kafkatxn.loop.ShareOutputs;
+import io.github.kafkatxn.loop.TransactionalLoop;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionPool;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
+import io.github.kafkatxn.result.TxnError;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -47,11 +55,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A config provider reads the login from a file. The file is renewed, and the brokers refuse the old login. */
 @OnCluster(OWN)
 class RenewedPasswordTest extends ShareFixture {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final int SESSION_MILLIS = 600_000;
 
     enum Member {
         CLASSIC,
@@ -64,6 +74,7 @@ class RenewedPasswordTest extends ShareFixture {
     private final ReferenceCluster cluster = ReferenceCluster.start(ClusterSettings.builder()
             .nodes(1)
             .shareVersion(3)
+            .nodeProperty("group.consumer.session.timeout.ms", SESSION_MILLIS)
             .superUser("admin", "admin-secret")
             .superUser("old", "old-secret")
             .superUser("new", "new-secret")
@@ -120,6 +131,66 @@ class RenewedPasswordTest extends ShareFixture {
 
         whileRunning(processor, () -> values(topics.out()).size() >= 4);
         assertThat(values(topics.out())).containsExactlyInAnyOrder("first", "second", "during", "after");
+    }
+
+    /** The transform needs the metadata of its output topic from a producer that has no transaction. */
+    @Test
+    void anIdleProcessorContinues() throws IOException {
+        Topics topics = topics(1);
+        Processor processor = start(builder(Member.CLASSIC, topics).on(topics.input(), topics.copy()));
+        whileRunning(processor, () -> probe().members(topics.group()) == 1);
+
+        write("new");
+        refuseOldLogin();
+        closeAllConnections();
+        cluster.produce(topics.in(), "key", "after");
+
+        whileRunning(processor, () -> !values(topics.out()).isEmpty());
+        assertThat(values(topics.out())).containsExactly("after");
+    }
+
+    /** The file is renewed only after the first refusals. The application looks at no result. */
+    @ParameterizedTest
+    @EnumSource(names = {"CLASSIC", "CONSUMER", "SHARE"})
+    @Tag("exhaustive")
+    void aLoopReplacesItsClients(Member member) throws IOException {
+        Topics topics = member == Member.SHARE ? shareTopics(1) : topics(1);
+        List<TxnError> errors = new ArrayList<>();
+        try (TransactionalLoop<String, String, ?> loop = loop(member, topics)) {
+            cluster.produce(topics.in(), "key", "before");
+            copyUntil(loop, topics, errors, () -> !values(topics.out()).isEmpty());
+
+            errors.clear();
+            refuseOldLogin();
+            closeAllConnections();
+            cluster.produce(topics.in(), "key", "after");
+            copyUntil(
+                    loop,
+                    topics,
+                    errors,
+                    () -> errors.stream()
+                                    .filter(error -> error.cause() instanceof AuthenticationException)
+                                    .count()
+                            > 2);
+            write("new");
+
+            copyUntil(loop, topics, errors, () -> values(topics.out()).contains("after"));
+        }
+        assertThat(values(topics.out())).containsExactly("before", "after");
+        assertThat(errors).extracting(TxnError::action).doesNotContain(Action.STOP);
+    }
+
+    @Test
+    void aLoopStopsIfItsFirstLoginIsRefused() {
+        Topics topics = topics(1);
+        refuseOldLogin();
+        try (TransactionalLoop<String, String, ?> loop = loop(Member.CLASSIC, topics)) {
+            TxnError error =
+                    loop.transact(TIMEOUT, (records, outputs) -> {}).error().orElseThrow();
+
+            assertThat(error.action()).isEqualTo(Action.STOP);
+            assertThat(error.cause()).isInstanceOf(AuthenticationException.class);
+        }
     }
 
     @Test
@@ -193,12 +264,48 @@ class RenewedPasswordTest extends ShareFixture {
         return builder;
     }
 
-    private TransactionPool<String, String> pool() {
-        ProducerSettings settings = ProducerSettings.builder()
+    private ProducerSettings producerSettings() {
+        return ProducerSettings.builder()
                 .properties(client)
-                .transactionalId(unique("pool"))
+                .transactionalId(unique("producer"))
                 .build();
-        return TransactionPool.start(settings, 2, StringSerializer::new, StringSerializer::new);
+    }
+
+    private TransactionalLoop<String, String, ?> loop(Member member, Topics topics) {
+        var builder = TransactionalLoop.builder(producerSettings(), StringSerializer::new, StringSerializer::new);
+        List<String> input = List.of(topics.in());
+        if (member == Member.SHARE) {
+            return builder.consumeShareGroup(topics.group(), input, StringDeserializer::new, StringDeserializer::new);
+        }
+        // A member that failed to leave its group would keep the partition for longer than the test waits.
+        return (member == Member.CLASSIC
+                        ? builder.consumerProperty("session.timeout.ms", SESSION_MILLIS)
+                        : builder.consumerProperty("group.protocol", "consumer"))
+                .consume(topics.group(), input, StringDeserializer::new, StringDeserializer::new);
+    }
+
+    @SuppressWarnings("unchecked") // Both kinds of loop have the serializers of loop().
+    private static void copyUntil(
+            TransactionalLoop<String, String, ?> loop, Topics topics, List<TxnError> errors, BooleanSupplier done) {
+        eventually("progress of the loop").pollInSameThread().until(() -> {
+            loop.transact(Duration.ofMillis(100), (records, outputs) -> {
+                        for (ConsumerRecord<String, String> record : records) {
+                            var copy = new ProducerRecord<>(topics.out(), record.key(), record.value());
+                            if (outputs instanceof ShareOutputs<?, ?>) {
+                                ((ShareOutputs<String, String>) outputs).send(record, copy);
+                            } else {
+                                ((LoopOutputs<String, String>) outputs).send(copy);
+                            }
+                        }
+                    })
+                    .error()
+                    .ifPresent(errors::add);
+            return done.getAsBoolean();
+        });
+    }
+
+    private TransactionPool<String, String> pool() {
+        return TransactionPool.start(producerSettings(), 2, StringSerializer::new, StringSerializer::new);
     }
 
     private static BatchResult send(TransactionPool<String, String> pool, String topic, String value) {

@@ -1,9 +1,9 @@
 package io.github.kafkatxn.processor.internal.cluster;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.kafkatxn.internal.failure.AccessRefusals;
 import io.github.kafkatxn.processor.internal.core.ClusterFailures;
 import io.github.kafkatxn.processor.internal.core.TransactionContents;
-import io.github.kafkatxn.processor.internal.rules.AccessRefusals;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
@@ -85,7 +85,7 @@ public final class FailureBackoff {
      * @param memberId empty if the consumer has not joined the group
      */
     public void awaitAccess(KafkaException failure, String memberId) throws InterruptedException {
-        if (!ClusterFailures.isRefusal(failure)) {
+        if (!AccessRefusals.isRefusal(failure)) {
             return;
         }
         Settings settings = lane.settings;

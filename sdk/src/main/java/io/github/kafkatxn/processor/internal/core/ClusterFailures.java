@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.core;
 
 import io.github.kafkatxn.internal.config.ClientCreationException;
+import io.github.kafkatxn.internal.failure.AccessRefusals;
 import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
@@ -10,8 +11,6 @@ import java.time.Duration;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.errors.AuthenticationException;
-import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.jspecify.annotations.Nullable;
 
@@ -58,12 +57,6 @@ public final class ClusterFailures {
         this.random = random;
     }
 
-    /** {@return whether a failure of a Kafka client is a refused login or a missing permission} */
-    public static boolean isRefusal(Throwable failure) {
-        return Causes.of(failure)
-                .anyMatch(cause -> cause instanceof AuthenticationException || cause instanceof AuthorizationException);
-    }
-
     /**
      * {@return whether no further attempt can succeed} An error that the classifier does not know, such as
      * UNKNOWN_SERVER_ERROR, is often temporary. A new client may work.
@@ -100,7 +93,7 @@ public final class ClusterFailures {
     }
 
     private StopReason gaveUp(TxnError error) {
-        if (isRefusal(error.cause())) {
+        if (AccessRefusals.isRefusal(error.cause())) {
             return StopReasons.of(error);
         }
         String suspect = error.cause() instanceof ClientCreationException

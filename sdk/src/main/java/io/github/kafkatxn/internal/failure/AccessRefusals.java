@@ -1,16 +1,16 @@
-package io.github.kafkatxn.processor.internal.rules;
+package io.github.kafkatxn.internal.failure;
 
-import io.github.kafkatxn.internal.failure.Causes;
-import io.github.kafkatxn.processor.internal.core.ClusterFailures;
 import java.time.Duration;
 import java.util.OptionalLong;
 import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.AuthorizationException;
 
 /**
  * Decides whether a refused login or a missing permission is an outage, or a reason to stop. Brokers refuse a correct
  * client for a short time while credentials rotate, ACLs are replaced, or a token service is unavailable.
  *
- * <p>All lanes of a processor share one instance, because they use the same credentials. Not thread-safe.
+ * <p>A loop has one instance. All lanes of a processor share one, because they use the same credentials. Not
+ * thread-safe.
  */
 public final class AccessRefusals {
     private static final Duration LONGEST_OUTAGE = Duration.ofMinutes(5);
@@ -30,11 +30,17 @@ public final class AccessRefusals {
         this.limitNanos = Math.min(LONGEST_OUTAGE.toNanos(), giveUpAfter.toNanos());
     }
 
+    /** {@return whether a failure of a Kafka client is a refused login or a missing permission} */
+    public static boolean isRefusal(Throwable failure) {
+        return Causes.of(failure)
+                .anyMatch(cause -> cause instanceof AuthenticationException || cause instanceof AuthorizationException);
+    }
+
     private static boolean isRefusedLogin(Throwable failure) {
         return Causes.of(failure).anyMatch(AuthenticationException.class::isInstance);
     }
 
-    /** A lane has connected and checked the cluster, so the credentials are correct. */
+    /** A lane or a loop has connected, so the credentials are correct. */
     public void started(long now) {
         start = OptionalLong.of(start.orElse(now));
     }
@@ -50,14 +56,24 @@ public final class AccessRefusals {
      * @return true if it is a refusal, and the processor waits for its end
      */
     public boolean tolerate(Throwable failure, long now) {
-        if (!ClusterFailures.isRefusal(failure) || start.isEmpty()) {
+        if (!isRefusal(failure) || start.isEmpty()) {
             return false;
         }
+        boolean inTime = note(now);
+        return inTime && (isRefusedLogin(failure) || hasCommitted || firstRefusal - start.getAsLong() > QUIET_NANOS);
+    }
+
+    /** Like {@link #tolerate}, for a failure that new credentials can end. */
+    public boolean tolerateLogin(long now) {
+        return start.isPresent() && note(now);
+    }
+
+    /** {@return whether the refusals have not lasted too long} */
+    private boolean note(long now) {
         if (lastRefusal.isEmpty() || now - lastRefusal.getAsLong() > QUIET_NANOS) {
             firstRefusal = now;
         }
         lastRefusal = OptionalLong.of(now);
-        boolean hasWorked = isRefusedLogin(failure) || hasCommitted || firstRefusal - start.getAsLong() > QUIET_NANOS;
-        return hasWorked && now - firstRefusal <= limitNanos;
+        return now - firstRefusal <= limitNanos;
     }
 }

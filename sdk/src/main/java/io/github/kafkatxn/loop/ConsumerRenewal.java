@@ -1,0 +1,59 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.client.ClientRenewal;
+import io.github.kafkatxn.producer.internal.RefusedMember;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.function.Supplier;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Metric;
+import org.jspecify.annotations.Nullable;
+
+/** Replaces the consumer of a loop in its group, after a broker has refused its login. */
+final class ConsumerRenewal {
+    /** For closing the refused consumer, which probably cannot reach its coordinator. */
+    static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
+
+    private final LoopConsumerSettings settings;
+    private final boolean shareGroup;
+    private final ClientRenewal renewal;
+    private @Nullable RefusedMember refused;
+
+    ConsumerRenewal(LoopConsumerSettings settings, boolean shareGroup) {
+        this.settings = settings;
+        this.shareGroup = shareGroup;
+        this.renewal = new ClientRenewal("a consumer of the group " + settings.groupId());
+    }
+
+    /** Watches a new consumer instead of the previous one. */
+    void watch(Collection<? extends Metric> metrics) {
+        renewal.watch(metrics);
+    }
+
+    /**
+     * {@return whether the caller must close its consumer now}
+     *
+     * @param memberId returns an empty text if the consumer has not joined the group
+     */
+    boolean beginIfDue(Supplier<String> memberId) {
+        boolean due = renewal.beginIfDue();
+        if (due) {
+            refused = new RefusedMember(settings.properties(), shareGroup, settings.topics(), memberId.get());
+        }
+        return due;
+    }
+
+    /**
+     * Removes a refused consumer from its group. Call this before you create a consumer.
+     *
+     * @throws KafkaException if the brokers would refuse a new consumer too
+     */
+    void requireAccess() {
+        KafkaException refusal =
+                refused == null ? null : refused.leaveAndCheckAccess().orElse(null);
+        if (refusal != null) {
+            throw refusal;
+        }
+        refused = null;
+    }
+}
