@@ -61,15 +61,28 @@ class LedgerAuthorizationTest extends ShareFixture {
 
     @ParameterizedTest
     @EnumSource(names = {"READ", "WRITE"})
-    void withoutReadOrWriteTheProcessorStopsAndCommitsNothing(AclOperation missing) {
+    void withoutReadOrWriteTheProcessorStopsBeforeItAcquiresARecord(AclOperation missing) {
         Topics topics = topicsWithout(missing);
+
+        assertStopsWithoutADelivery(topics, missing, ledger(topics).name());
+    }
+
+    @Test
+    void withoutWriteForTheDeadLettersTheProcessorStopsBeforeItAcquiresARecord() {
+        Topics topics = topicsWithout(AclOperation.ALTER);
+        acl(ResourceType.TOPIC, topics.deadLetters(), AclOperation.WRITE, AclPermissionType.DENY);
+
+        assertStopsWithoutADelivery(topics, AclOperation.WRITE, topics.deadLetters());
+    }
+
+    private void assertStopsWithoutADelivery(Topics topics, AclOperation missing, String topic) {
         feed(topics, 0, 1);
 
         StopReason reason = awaitStop(start(copying(topics)));
 
-        assertThat(reason.message()).contains(ledger(topics).name());
+        assertThat(reason.message()).contains("ACL " + missing, topic);
         assertThat(reason.kind()).as(reason.message()).isEqualTo(StopReason.Kind.CONFIGURATION);
-        assertThat(probe().committedValues(topics.out())).isEmpty();
+        consume(topics, record -> assertThat(record.deliveryCount()).contains((short) 1), 1);
     }
 
     @Test
@@ -132,9 +145,13 @@ class LedgerAuthorizationTest extends ShareFixture {
     }
 
     private void allow(ResourceType type, String prefix, AclOperation operation) {
+        acl(type, prefix, operation, AclPermissionType.ALLOW);
+    }
+
+    private void acl(ResourceType type, String prefix, AclOperation operation, AclPermissionType permission) {
         AclBinding binding = new AclBinding(
                 new ResourcePattern(type, prefix, PatternType.PREFIXED),
-                new AccessControlEntry(target().principal().orElseThrow(), "*", operation, AclPermissionType.ALLOW));
+                new AccessControlEntry(target().principal().orElseThrow(), "*", operation, permission));
         get(probe().admin().createAcls(List.of(binding)).all());
     }
 }

@@ -2,10 +2,19 @@ package io.github.kafkatxn.processor.internal.preflight;
 
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.Answer.Kind;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.admin.Features;
+import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.topic.LibraryTopic;
+import io.github.kafkatxn.internal.topic.TopicRole;
+import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.share.internal.ShareCapability;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.acl.AclOperation;
 
 /** Checks that the cluster and the settings of a share group support a processor. Passes a consumer group. */
 public final class ShareChecks {
@@ -41,6 +50,52 @@ public final class ShareChecks {
                                     + " ledger-topic-prefix). If duplicate outputs are acceptable, call atLeastOnce() (Spring Boot:"
                                     + " at-least-once=true)"));
         }
+    }
+
+    /**
+     * Each start uses up a delivery of the records that it acquires, and the broker drops them after the last one. So a
+     * processor must not start if it can commit neither their outputs nor their dead letters.
+     */
+    static void mayCommit(CheckRun run) {
+        if (run.needs.share() == null) {
+            return;
+        }
+        List<String> ledgers = topics(run, TopicRole.LEDGER);
+        require(run, run.admin, AclOperation.READ, ledgers);
+        // The producers can have another principal than the consumers.
+        try (ClusterAdmin producers =
+                ClusterAdmin.open(Bootstrap.connectionProperties(run.needs.producerProperties()))) {
+            List<String> written = new ArrayList<>(ledgers);
+            written.addAll(topics(run, TopicRole.DEAD_LETTER));
+            require(run, producers, AclOperation.WRITE, written);
+        }
+    }
+
+    private static List<String> topics(CheckRun run, TopicRole role) {
+        return run.needs.requiredLibraryTopics().stream()
+                .filter(topic -> topic.role() == role)
+                .map(LibraryTopic::name)
+                .toList();
+    }
+
+    /** Adds an error only if the brokers deny the operation. Without an answer, the processor starts. */
+    private static void require(CheckRun run, ClusterAdmin principal, AclOperation operation, List<String> topics) {
+        if (topics.isEmpty()) {
+            return;
+        }
+        Deadline deadline = run.deadline();
+        principal.topics().describeWithAcls(topics, deadline).forEach((topic, described) -> {
+            Answer<TopicDescription> answer = run.admin.answer(described.future(), deadline);
+            // A list without Describe is no answer, because the principal has just described the topic.
+            boolean denied = answer.kind() == Kind.NOT_ALLOWED
+                    || answer.value()
+                            .map(TopicDescription::authorizedOperations)
+                            .filter(allowed -> allowed.contains(AclOperation.DESCRIBE) && !allowed.contains(operation))
+                            .isPresent();
+            if (denied) {
+                run.findings.addError(Findings.missingAcl(operation, "the topic " + topic));
+            }
+        });
     }
 
     /** Only a processor with a replay topic depends on the result. */
