@@ -25,8 +25,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +53,8 @@ public final class ClusterCheck {
     private volatile boolean canLimitAcquiredRecords;
     private volatile ShareGroupConfig group;
     private final AtomicReference<List<PreflightProblem>> groupProblems = new AtomicReference<>(List.of());
+
+    private final Set<Uuid> inputIds = ConcurrentHashMap.newKeySet();
 
     private final Settings settings;
     private final AdminQueries cluster;
@@ -85,6 +90,10 @@ public final class ClusterCheck {
             var run = new CheckRun(cluster.admin(), settings.consumerProperties, needs, cluster::deadline, () -> false);
             Findings findings = requireStart(run);
             run.requiredTopics().values().values().forEach(cluster::noteId);
+            run.requiredTopics().values().values().stream()
+                    .filter(topic -> settings.shareGroup
+                            && settings.inputs.subscription().contains(topic.name()))
+                    .forEach(this::inputReported);
             patternStart.await(lane);
             Guarantee found = settings.shareGroup ? shareGuarantee(run, findings) : Guarantee.EXACTLY_ONCE;
             lastCheck.run();
@@ -149,6 +158,16 @@ public final class ClusterCheck {
         problems.stream()
                 .filter(problem -> !known.contains(problem))
                 .forEach(problem -> LOG.warn("{}: {}", settings.name, problem.message()));
+    }
+
+    /** A broker has described an input topic of the share group. */
+    public void inputReported(TopicDescription topic) {
+        inputIds.add(topic.topicId());
+    }
+
+    /** {@return a number that grows whenever an input topic of the share group is deleted and created again} */
+    public int inputIds() {
+        return inputIds.size();
     }
 
     /** A broker has reported the features of the cluster, which an upgrade can change. */

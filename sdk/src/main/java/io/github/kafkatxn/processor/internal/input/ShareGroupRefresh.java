@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Asks the brokers every few seconds for the settings and the lag of a share group. The first lane does this for the
- * whole processor. Only its thread uses this class, and never waits for a response.
+ * Asks the brokers every few seconds for the settings, the input topics and the lag of a share group. The first lane
+ * does this for the whole processor. Only its thread uses this class, and never waits for a response.
  */
 final class ShareGroupRefresh {
     private static final Logger LOG = ProcessorLog.LOGGER;
@@ -49,6 +49,13 @@ final class ShareGroupRefresh {
                                         ? null
                                         : cluster.admin().features(cluster.deadline()),
                                 check::featuresReported),
+                        new Query<>(
+                                "input topics",
+                                () -> cluster.admin()
+                                        .topics()
+                                        .describe(lane.settings.inputs.subscription(), cluster.deadline())
+                                        .all(),
+                                topics -> topics.values().forEach(check::inputReported)),
                         new Query<>(
                                 "lag",
                                 () -> cluster.admin().groups().shareOffsets(group, cluster.deadline()),

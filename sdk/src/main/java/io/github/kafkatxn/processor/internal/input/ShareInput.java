@@ -141,9 +141,8 @@ public final class ShareInput implements Input {
         }
         reportingFailures(() -> {
             // The acquire mode is known only now, because the lane checks the cluster after it has created its clients.
-            boolean canLimit = check.canLimitAcquiredRecords();
-            if (member.hasLeft || (member.limitsRecords != canLimit && shared.ask(InputView::isEmpty))) {
-                member.limitsRecords = canLimit;
+            if (member.hasLeft || (member.isOutdated() && shared.ask(InputView::isEmpty))) {
+                member.limitsRecords = check.canLimitAcquiredRecords();
                 member.closeConsumer();
                 open();
             }
@@ -164,7 +163,7 @@ public final class ShareInput implements Input {
             if (!canPollBeside()) {
                 return;
             }
-            int room = acquired.allowsMore()
+            int room = acquired.allowsMore() && !member.isOutdated()
                     ? shared.decide(core -> core.isPaused() ? 0 : core.acquisitionRoom(lane.now()))
                     : 0;
             // Waiting acknowledgements come first, because they can move the broker's window. But no renewal would

@@ -65,6 +65,7 @@ final class ShareMembership {
     private final long requestTimeoutNanos;
     private boolean canResize = true;
     private double closedConnections;
+    private int inputIds;
 
     private final LaneContext lane;
     private final ClusterCheck check;
@@ -112,6 +113,15 @@ final class ShareMembership {
         hasLeft = false;
         mayHaveUnpolledRecords = false;
         closedConnections = 0;
+        inputIds = check.inputIds();
+    }
+
+    /**
+     * {@return whether the lane needs a new consumer} The brokers may have learnt to limit the acquired records. Or an
+     * input topic was created again: a consumer that has fetched during the deletion can keep the old topic id forever.
+     */
+    boolean isOutdated() {
+        return limitsRecords != check.canLimitAcquiredRecords() || inputIds != check.inputIds();
     }
 
     boolean canRenew() {
