@@ -530,6 +530,10 @@ public final class ProcessorBuilder<P extends Processor> {
      *       not delay the heartbeats.
      *   <li>The assignor is {@code CooperativeStickyAssignor}, so a rebalance revokes only the partitions that move.
      *       Kafka's default applies if another member lacks it.
+     *   <li>With {@code group.protocol=consumer} and a retry or replay topic, {@code group.remote.assignor} is
+     *       {@code range}, because {@code uniform} can leave an instance without input partitions. The brokers' default
+     *       applies if they lack it, and with a pattern or many small input topics, which {@code range} would give to
+     *       the same instance.
      *   <li>{@code allow.auto.create.topics} is {@code false}, because reading a deleted topic would create it again.
      *   <li>{@code max.poll.records} is 1,000, and the lane also limits each poll in bytes, after decompression. In a
      *       share group, the lane chooses the number, and your value is an upper limit.

@@ -16,6 +16,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InconsistentGroupProtocolException;
 import org.apache.kafka.common.errors.InvalidSessionTimeoutException;
+import org.apache.kafka.common.errors.UnsupportedAssignorException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -34,18 +35,22 @@ final class GroupMembership {
     private final LaneContext lane;
     private final ConsumerFactory consumers;
 
-    /** Only the thread of the lane uses this. */
-    private final Map<String, Object> quickRebalances;
+    /** The properties that the lane drops if the coordinator refuses them. Only the thread of the lane uses them. */
+    private final Map<String, Object> preferences;
 
     GroupMembership(LaneContext lane, ConsumerFactory consumers) {
         this.lane = lane;
         this.consumers = consumers;
-        this.quickRebalances = new HashMap<>(lane.settings.quickRebalances);
+        this.preferences = new HashMap<>(lane.settings.quickRebalances);
     }
 
     void open(ConsumerRebalanceListener listener, PollLimit limit) throws InterruptedException {
         Map<String, Object> properties = lane.settings.consumerProperties(lane.number);
-        properties.putAll(quickRebalances);
+        if (consumer == null) {
+            ServerAssignor.choose(lane)
+                    .ifPresent(name -> preferences.put(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG, name));
+        }
+        properties.putAll(preferences);
         properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
         InputTopics inputs = lane.settings.inputs;
         if (inputs.hasPatterns()) {
@@ -72,17 +77,19 @@ final class GroupMembership {
             refused = List.of(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG);
         } else if (refusal instanceof InconsistentGroupProtocolException) {
             refused = List.of(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG);
+        } else if (refusal instanceof UnsupportedAssignorException) {
+            refused = List.of(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG);
         } else {
             return false;
         }
-        Object value = quickRebalances.get(refused.get(0));
+        Object value = preferences.get(refused.get(0));
         if (value != null) {
             LOG.info(
                     "{}: the group coordinator has refused {}={}; joining with Kafka's default",
                     lane,
                     refused.get(0),
                     value);
-            refused.forEach(quickRebalances::remove);
+            refused.forEach(preferences::remove);
         }
         return value != null;
     }

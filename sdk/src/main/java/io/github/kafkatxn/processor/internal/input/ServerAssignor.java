@@ -1,0 +1,64 @@
+package io.github.kafkatxn.processor.internal.input;
+
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.processor.internal.settings.InputTopics;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.common.KafkaException;
+
+/**
+ * Chooses {@code group.remote.assignor} for {@code group.protocol=consumer}.
+ *
+ * <p>The brokers' default, {@code uniform}, balances the sum of all partitions. So one member can receive only the idle
+ * partitions of retry topics. The assignor {@code range} divides each topic by itself, but gives the remainder of each
+ * topic to the same members. So it suits few large inputs, and not many small ones.
+ *
+ * <p>The members need not agree: the coordinator uses the assignor that most of them name.
+ */
+final class ServerAssignor {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private ServerAssignor() {}
+
+    /** {@return the assignor; empty to leave the choice to the application or the brokers} May wait for the brokers. */
+    static Optional<String> choose(LaneContext lane) {
+        Map<String, Object> given = lane.settings.consumerProperties;
+        InputTopics inputs = lane.settings.inputs;
+        String protocol = String.valueOf(given.get(ConsumerConfig.GROUP_PROTOCOL_CONFIG));
+        boolean isOpen = protocol.trim().equalsIgnoreCase("consumer")
+                && !given.containsKey(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG);
+        boolean readsRetries = !inputs.named().containsAll(inputs.subscription());
+        // A pattern can match any number of small topics later.
+        return isOpen && readsRetries && !inputs.hasPatterns() && areLarge(inputs.named(), lane)
+                ? Optional.of("range")
+                : Optional.empty();
+    }
+
+    /** With n topics, {@code range} gives one member up to n partitions more than another: at most an average topic. */
+    private static boolean areLarge(Set<String> topics, LaneContext lane) {
+        long count = topics.size();
+        if (count == 1) {
+            return true;
+        }
+        Map<String, Object> properties =
+                lane.settings.adminProperties(lane.settings.name + "/assignor-" + lane.number, TIMEOUT);
+        try (ClusterAdmin admin = ClusterAdmin.lasting(properties, waited -> lane.isStopping())) {
+            long partitions = admin.topics().describe(topics, Deadline.in(TIMEOUT)).all().get().values().stream()
+                    .mapToLong(topic -> topic.partitions().size())
+                    .sum();
+            return partitions >= count * count;
+        } catch (KafkaException e) {
+            ProcessorLog.LOGGER.info(
+                    "{}: cannot count the partitions of the input topics; joining with the brokers' default assignor: {}",
+                    lane,
+                    e.toString());
+            return false;
+        }
+    }
+}
