@@ -260,7 +260,7 @@ abstract class LifecycleContract {
                     assertThat(health(context).getStatus()).isEqualTo(Status.OUT_OF_SERVICE);
                     assertThat(health(context).getDetails().get("preflight"))
                             .asString()
-                            .contains("The input topic " + late.name() + " does not exist");
+                            .contains("The dead-letter topic " + late.name() + " does not exist");
 
                     shop.create(late);
 
