@@ -45,6 +45,12 @@ public final class RecordData {
         return copy;
     }
 
+    /** The same without an iterator, which would cost more than the copy if there are no headers. */
+    public static RecordHeaders copy(Headers headers) {
+        Header[] all = headers.toArray();
+        return all.length == 0 ? new RecordHeaders() : copy(Arrays.asList(all));
+    }
+
     /**
      * Configures a serializer, or the innermost element serializer of a list. It may change the map that it receives.
      */

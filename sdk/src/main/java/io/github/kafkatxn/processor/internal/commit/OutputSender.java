@@ -88,6 +88,7 @@ final class OutputSender {
                 searches = true;
                 parts = RecordParts.afterTimeout(lane.settings.producer.properties());
             }
+            noteTopics(step.records());
             for (BufferedRecord record : step.records()) {
                 if (step.flushEach()) {
                     hasDeliveredOutput = false;
@@ -116,6 +117,23 @@ final class OutputSender {
     }
 
     /**
+     * In a loop of its own, the CPU loads the outputs of many records from the memory at once. Between the sends, it
+     * would wait for each.
+     */
+    private void noteTopics(List<BufferedRecord> records) {
+        for (BufferedRecord record : records) {
+            List<ProducerRecord<byte[], byte[]>> outputs = record.result().outputs();
+            for (int i = 0; i < outputs.size(); i++) {
+                String topic = outputs.get(i).topic();
+                if (!topic.equals(lastTopic)) {
+                    topics.add(topic);
+                    lastTopic = topic;
+                }
+            }
+        }
+    }
+
+    /**
      * Sends the outputs of a record. With {@code parts}, it flushes while the transaction has time, so that a broker
      * can reject a too large output.
      */
@@ -127,10 +145,6 @@ final class OutputSender {
                 break;
             }
             String topic = output.topic();
-            if (!topic.equals(lastTopic)) {
-                topics.add(topic);
-                lastTopic = topic;
-            }
             if (parts != null && parts.add(output) && !contents.isOld(lane.now())) {
                 TxnError error = flush(transaction);
                 if (error != null) {

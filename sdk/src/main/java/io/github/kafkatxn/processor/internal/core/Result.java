@@ -13,7 +13,8 @@ public record Result(List<ProducerRecord<byte[], byte[]>> outputs, int bytes, Fa
     static final Result NONE = new Result(List.of(), 0, Fate.PROCESSED);
 
     public boolean hasFailed() {
-        return fate instanceof Fate.Failed;
+        // Each record asks several times, and the JVM is slow to find that an object lacks an interface.
+        return !(fate instanceof Fate.Processed);
     }
 
     /** Replaces the last output. With a database, the outputs of records that compaction has deleted can precede it. */

@@ -117,13 +117,15 @@ final class PollLimit {
             }
             full |= ofKeys && bytes > limit;
             bytes += data.remaining();
-            for (Iterator<Header> each = headers.iterator(); each.hasNext(); ) {
-                bytes += BufferedRecord.sizeOf(each.next());
-                if (full) {
-                    each.remove();
-                }
+            // Unlike an iterator, the array costs nothing if there are no headers.
+            for (Header header : headers.toArray()) {
+                bytes += BufferedRecord.sizeOf(header);
             }
             if (full) {
+                for (Iterator<Header> each = headers.iterator(); each.hasNext(); ) {
+                    each.next();
+                    each.remove();
+                }
                 return DISCARDED;
             }
             full = !ofKeys && bytes > limit;
