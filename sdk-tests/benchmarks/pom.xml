@@ -98,8 +98,14 @@
       <artifactId>jspecify</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-simple</artifactId>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <version>2.21.7</version>
+    </dependency>
+    <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
+      <version>1.5.38</version>
       <scope>runtime</scope>
     </dependency>
   </dependencies>
@@ -112,7 +118,7 @@
         <artifactId>exec-maven-plugin</artifactId>
         <configuration>
           <skip>false</skip>
-          <commandlineArgs>-Xmx${bench.heap} -XX:+UseG1GC -Dorg.slf4j.simpleLogger.defaultLogLevel=error "-Dbench.only=${bench.only}" ${bench.jvm} -classpath %classpath ${bench.main} ${bench.args}</commandlineArgs>
+          <commandlineArgs>-Xmx${bench.heap} -XX:+UseG1GC "-Dbench.only=${bench.only}" ${bench.jvm} -classpath %classpath ${bench.main} ${bench.args}</commandlineArgs>
         </configuration>
       </plugin>
     </plugins>

@@ -10,22 +10,21 @@ final class Bench {
             Arguments: [ROUNDS] BENCHMARK...
             ROUNDS is from 1 to 99, default 5. Times are for 5 rounds on 2 cores.
 
-            frontier   compares ExactlyOnceProcessor with plain clients, Kafka Streams and spring-kafka, 13 minutes.
-                       Name parts of it to run only those:
-                       full      highest records/s, 4 minutes
-                       rate      latency and broker CPU at 50, 2,000 and 20,000 records/s, 6 minutes
-                       poison    records/s with 1 % bad records and a dead-letter topic, 1 minute
+            frontier   compares the candidates on one broker, 13 minutes: processor, loop, spring, spring-tuned, streams,
+                       streams-tuned and plain. Name parts of it to run only those:
+                       full      records/s in a backlog, 3 minutes
+                       rate      delay and broker CPU at 50, 2,000 and 20,000 records/s, 8 minutes
+                       poison    records/s of the processor with 1 % bad records and a dead-letter topic, 1 minute
                        parallel  records/s of a transform that waits 5 ms, parallelism(100), 1 minute
-            shapes     compares ExactlyOnceProcessor with plain clients and Kafka Streams in the shapes of production,
-                       12 minutes. Name parts of it to run only those:
-                       backlog   records/s, 4 minutes; or one of backlog-wide (256 output partitions),
-                                 backlog-large (records of 10 KB) and backlog-distant (a round trip of 20 ms)
-                       wide      broker CPU, latency and markers at 2,000 records/s to 64 partitions, 2 minutes
-                       distant   latency at 2,000 records/s with a round trip of 20 ms, 2 minutes
-                       replicas  records/s and latency with three brokers and three replicas, 6 minutes; or only
-                                     replicas-backlog
-                       quota     records and failed transactions under a quota of bytes and one of requests, beside a plain
-                                 transactional loop, 3 minutes
+            shapes     compares them in the shapes of production, 27 minutes. Name parts of it to run only those:
+                       backlog   records/s, 12 minutes; or one of backlog-json (JSON of 1 KB), backlog-wide (256 output
+                                 partitions), backlog-large (records of 10 KB) and backlog-distant (a round trip of 20 ms)
+                       wide      delay, broker CPU and markers at 2,000 records/s to 64 partitions, 3 minutes
+                       distant   the same to 4 partitions with a round trip of 20 ms, 3 minutes
+                       replicas  records/s and delay with three brokers and three replicas, 6 minutes; or only
+                                 replicas-backlog
+                       quota     records and failed transactions of the processor under a quota of bytes and one of
+                                 requests, beside a plain transactional loop, 3 minutes
             share      compares ShareProcessor with plain share clients, on Apache Kafka and the reference cluster, 9 minutes
             faults     the longest wait of a record during a crash, a deployment and the restart of a broker, beside
                        Kafka Streams, 14 minutes
@@ -70,20 +69,35 @@ final class Bench {
             System.err.print(USAGE);
             System.exit(2);
         }
-        for (String benchmark : benchmarks) {
-            switch (benchmark) {
-                case "frontier" -> new CopyBenchmark(rounds).run(named(CopyBenchmark.PARTS, names));
-                case "shapes" -> ShapesBenchmark.run(rounds, named(ShapesBenchmark.PARTS, names));
-                case "share" -> new ShareBenchmark(rounds).run();
-                case "faults" -> FaultsBenchmark.run(rounds);
-                case "pool" -> new PoolBenchmark(rounds).run();
-                case "jdbc" -> JdbcBenchmark.run(rounds);
-                case "send" -> new SendBenchmark(rounds * 5).run();
-                case "offsets" -> new OffsetsBenchmark(rounds).run();
-                case "classify" -> new ClassifyBenchmark(rounds).run();
-                case "tracing" -> new TracingBenchmark(rounds).run();
-                default -> CapacityBenchmark.run();
+        Comparisons compare = new Comparisons(rounds);
+        try (Clusters clusters = new Clusters()) {
+            for (String benchmark : benchmarks) {
+                switch (benchmark) {
+                    case "frontier" ->
+                        new CopyBenchmark(rounds, compare).run(clusters.of(1), named(CopyBenchmark.PARTS, names));
+                    case "shapes" ->
+                        new ShapesBenchmark(rounds, clusters, compare).run(named(ShapesBenchmark.PARTS, names));
+                    default -> {
+                        clusters.stop();
+                        runAlone(benchmark, rounds);
+                    }
+                }
             }
+        }
+    }
+
+    /** Runs a benchmark that starts its own cluster, if it needs one. */
+    private static void runAlone(String benchmark, int rounds) throws Exception {
+        switch (benchmark) {
+            case "share" -> new ShareBenchmark(rounds).run();
+            case "faults" -> FaultsBenchmark.run(rounds);
+            case "pool" -> new PoolBenchmark(rounds).run();
+            case "jdbc" -> JdbcBenchmark.run(rounds);
+            case "send" -> new SendBenchmark(rounds * 5).run();
+            case "offsets" -> new OffsetsBenchmark(rounds).run();
+            case "classify" -> new ClassifyBenchmark(rounds).run();
+            case "tracing" -> new TracingBenchmark(rounds).run();
+            default -> CapacityBenchmark.run();
         }
     }
 

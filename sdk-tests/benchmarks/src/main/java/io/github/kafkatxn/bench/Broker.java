@@ -4,7 +4,6 @@ import io.github.kafkatxn.apache.ApacheKafka;
 import io.github.kafkatxn.apache.ApacheKafkaSettings;
 import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -199,7 +198,7 @@ final class Broker implements AutoCloseable {
     @SuppressWarnings("FutureReturnValueIgnored") // The end offsets show whether the records were sent.
     String newInput(Shape shape, int records, int badPercent) throws Exception {
         String topic = newTopic("input", shape.inputPartitions());
-        byte[] good = "x".repeat(shape.valueBytes()).getBytes(StandardCharsets.UTF_8);
+        byte[] good = shape.value();
         byte[] bad = good.clone();
         bad[0] = BAD;
         // One request at a time, because the leader of a new partition can reject the first batch and accept the

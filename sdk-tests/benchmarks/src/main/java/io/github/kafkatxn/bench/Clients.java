@@ -6,15 +6,32 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.common.serialization.Deserializer;
+import org.apache.kafka.common.serialization.Serializer;
 
-/** Plain Kafka clients that leave the bytes of a record as they are. */
+/** Plain Kafka clients. By default, they leave the bytes of a record as they are. */
 final class Clients {
     private Clients() {}
 
     static KafkaProducer<byte[], byte[]> producer(String bootstrapServers, Map<String, Object> properties) {
+        return producer(bootstrapServers, properties, new ByteArraySerializer());
+    }
+
+    static <V> KafkaProducer<byte[], V> producer(
+            String bootstrapServers, Map<String, Object> properties, Serializer<V> values) {
         Map<String, Object> all = new HashMap<>(properties);
         all.put("bootstrap.servers", bootstrapServers);
-        return new KafkaProducer<>(all, new ByteArraySerializer(), new ByteArraySerializer());
+        return new KafkaProducer<>(all, new ByteArraySerializer(), values);
+    }
+
+    /**
+     * {@return the properties of every tuned producer} One batch for each partition fits into half of
+     * {@code buffer.memory}. The operating system sizes the socket buffer. A transaction soon asks again while the
+     * markers of the previous one are written.
+     */
+    static Map<String, Object> tunedProducer(Shape shape) {
+        int batchBytes = Math.min(256 << 10, (16 << 20) / shape.outputPartitions());
+        return Map.of("batch.size", batchBytes, "send.buffer.bytes", -1, "retry.backoff.ms", 2);
     }
 
     /**
@@ -26,10 +43,15 @@ final class Clients {
 
     /** The same with more properties, which take precedence. */
     static KafkaConsumer<byte[], byte[]> consumer(String bootstrapServers, String group, Map<String, Object> more) {
+        return consumer(bootstrapServers, group, more, new ByteArrayDeserializer());
+    }
+
+    static <V> KafkaConsumer<byte[], V> consumer(
+            String bootstrapServers, String group, Map<String, Object> more, Deserializer<V> values) {
         Map<String, Object> properties = new HashMap<>(consumerProperties(bootstrapServers, group));
         properties.put("group.protocol", "consumer");
         properties.putAll(more);
-        return new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        return new KafkaConsumer<>(properties, new ByteArrayDeserializer(), values);
     }
 
     static Map<String, Object> consumerProperties(String bootstrapServers, String group) {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.serialization.Serdes;
 
 /** An instance of a {@link Copy} with default settings, in a JVM of its own. */
 final class CopyProcess {
@@ -19,7 +20,7 @@ final class CopyProcess {
                         "-Xmx200m",
                         "-XX:TieredStopAtLevel=1",
                         "-XX:+UseSerialGC",
-                        "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
+                        "-Dbench.log=OFF",
                         "-cp",
                         System.getProperty("java.class.path"),
                         CopyProcess.class.getName(),
@@ -32,7 +33,9 @@ final class CopyProcess {
 
     /** Copies until the standard input ends. */
     public static void main(String[] args) throws Exception {
-        Copy copy = args[1].equals("streams") ? StreamsCopy.withDefaults() : ProcessorCopy.withDefaults();
+        Copy copy = args[1].equals("streams")
+                ? StreamsCopy.withDefaults(Serdes.ByteArray())
+                : ProcessorCopy.withDefaults(Serdes.ByteArray());
         Copy.Running running = copy.start(args[0], args[1], args[2], args[1]);
         System.in.transferTo(OutputStream.nullOutputStream());
         running.close();

@@ -17,9 +17,12 @@ import org.apache.kafka.common.serialization.Serdes;
 final class ProcessorCopy {
     private ProcessorCopy() {}
 
-    static Copy withDefaults() {
-        return (bootstrapServers, group, input, output) ->
-                start(ExactlyOnceProcessor.builder(bootstrapServers, group), bytes(input), output, 0);
+    static <V> Copy withDefaults(Serde<V> values) {
+        return (bootstrapServers, group, input, output) -> start(
+                ExactlyOnceProcessor.builder(bootstrapServers, group),
+                Topic.of(input, Serdes::ByteArray, () -> values),
+                Topic.of(output, Serdes::ByteArray, () -> values),
+                0);
     }
 
     /** Gives the properties to all its clients, and reports each transaction to the listener. */
@@ -27,7 +30,7 @@ final class ProcessorCopy {
         return (bootstrapServers, group, input, output) -> {
             var builder = ExactlyOnceProcessor.builder(bootstrapServers, group).transactionListener(listener);
             properties.forEach(builder::clientProperty);
-            return start(builder, bytes(input), output, 0);
+            return start(builder, bytes(input), bytes(output), 0);
         };
     }
 
@@ -36,7 +39,7 @@ final class ProcessorCopy {
         return (bootstrapServers, group, input, output) -> start(
                 ExactlyOnceProcessor.builder(bootstrapServers, group).parallelism(parallelism),
                 bytes(input),
-                output,
+                bytes(output),
                 waitMillis);
     }
 
@@ -45,7 +48,7 @@ final class ProcessorCopy {
         return (bootstrapServers, group, input, output) -> start(
                 ExactlyOnceProcessor.builder(bootstrapServers, group).deadLetterTopic(deadLetterTopic),
                 Topic.of(input, Serdes::ByteArray, ProcessorCopy::rejectingSerde),
-                output,
+                bytes(output),
                 0);
     }
 
@@ -65,14 +68,16 @@ final class ProcessorCopy {
         };
     }
 
-    private static Copy.Running start(
-            ProcessorBuilder<? extends Processor> builder, Topic<byte[], byte[]> input, String output, int waitMillis) {
-        Topic<byte[], byte[]> outputTopic = bytes(output);
+    private static <V> Copy.Running start(
+            ProcessorBuilder<? extends Processor> builder,
+            Topic<byte[], V> input,
+            Topic<byte[], V> output,
+            int waitMillis) {
         Processor processor = builder.on(input, (record, outputs) -> {
                     if (waitMillis > 0) {
                         Thread.sleep(waitMillis);
                     }
-                    outputs.send(outputTopic, record.key(), record.value());
+                    outputs.send(output, record.key(), record.value());
                 })
                 .build();
         processor.start();

@@ -74,7 +74,7 @@ final class QuotaBenchmark {
     static void run(int rounds, Report report) throws Exception {
         Map<String, Candidate> all = new LinkedHashMap<>();
         all.put(PROCESSOR, ProcessorCopy::withClientProperties);
-        all.put(LOOP, (login, listener) -> TransactionalLoopCopy.withClientProperties(login));
+        all.put(LOOP, (login, listener) -> PlainTransactionsCopy.withClientProperties(login));
         Map<String, Candidate> candidates = Rounds.selected(all);
         ApacheKafkaSettings.Builder settings = Broker.settings()
                 .brokerProperty("allow.everyone.if.no.acl.found", "true")

@@ -22,12 +22,13 @@ final class Report {
         }
     }
 
-    /** Adds the median of ascending ratios, and their range. */
-    void addRatios(String label, List<Double> ratios) {
-        if (!ratios.isEmpty()) {
-            add(
-                    "%s %.2f (%.2f to %.2f)",
-                    label, ratios.get(ratios.size() / 2), ratios.get(0), ratios.get(ratios.size() - 1));
+    void addRatios(String label, Spread ratios) {
+        addSpread(label, ratios, 2);
+    }
+
+    void addSpread(String label, Spread figure, int decimals) {
+        if (figure.isMeasured()) {
+            add("%s %s", label, figure.format(decimals));
         }
     }
 

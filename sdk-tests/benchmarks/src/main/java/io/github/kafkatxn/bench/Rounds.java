@@ -1,5 +1,6 @@
 package io.github.kafkatxn.bench;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -9,6 +10,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.ToDoubleFunction;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * Results of several candidates that were measured in turn. Other load on the machine usually lasts longer than a round
@@ -43,53 +45,60 @@ record Rounds<T>(Map<String, List<T>> results) {
      */
     static <T> Rounds<T> run(String title, int warmUps, int rounds, Map<String, Callable<T>> candidates)
             throws Exception {
-        Map<String, List<T>> results = new HashMap<>();
         List<Map.Entry<String, Callable<T>>> order =
                 new ArrayList<>(selected(candidates).entrySet());
-        for (int round = 1 - warmUps; round <= rounds; round++) {
-            for (Map.Entry<String, Callable<T>> candidate : order) {
-                String name = candidate.getKey();
-                T result = candidate.getValue().call();
-                System.out.printf(
-                        "%s, %s, %s: %s%n",
-                        title, round <= 0 ? "warm-up" : "round " + round + " of " + rounds, name, result);
-                if (round > 0) {
-                    results.computeIfAbsent(name, key -> new ArrayList<>()).add(result);
-                }
-            }
-            Collections.rotate(order, 1);
+        for (int round = 0; round < warmUps; round++) {
+            round(title + ", warm-up", order);
+        }
+        Map<String, List<T>> results = new HashMap<>();
+        for (int round = 1; round <= rounds; round++) {
+            round(title + ", round " + round + " of " + rounds, order)
+                    .forEach((name, result) -> results.computeIfAbsent(name, key -> new ArrayList<>())
+                            .add(result));
         }
         return new Rounds<>(results);
     }
 
-    /** {@return the median of the ratios between two candidates in each round, or NaN if one was not selected} */
-    double ratio(String candidate, String peer, ToDoubleFunction<T> figure) {
-        List<Double> ratios = ratios(candidate, peer, figure);
-        return ratios.isEmpty() ? Double.NaN : ratios.get(ratios.size() / 2);
+    /** Runs rounds that do not count until this time has passed, and at least one. */
+    static <T> void warmUp(String title, Duration time, Map<String, Callable<T>> candidates) throws Exception {
+        long start = System.nanoTime();
+        do {
+            run(title, 1, 0, candidates);
+        } while (System.nanoTime() - start < time.toNanos());
     }
 
-    /** {@return the ratios of all rounds in ascending order; none if a candidate was not selected} */
-    List<Double> ratios(String candidate, String peer, ToDoubleFunction<T> figure) {
-        if (!results.containsKey(candidate) || !results.containsKey(peer)) {
-            return List.of();
+    /** Measures each candidate once. The next round begins with another one. */
+    private static <T> Map<String, T> round(String title, List<Map.Entry<String, Callable<T>>> order) throws Exception {
+        Map<String, T> results = new HashMap<>();
+        for (Map.Entry<String, Callable<T>> candidate : order) {
+            T result = candidate.getValue().call();
+            System.out.printf("%s, %s: %s%n", title, candidate.getKey(), result);
+            results.put(candidate.getKey(), result);
         }
-        List<T> candidateResults = results.getOrDefault(candidate, List.of());
-        List<T> peerResults = results.getOrDefault(peer, List.of());
-        List<Double> ratios = new ArrayList<>();
-        for (int round = 0; round < candidateResults.size(); round++) {
-            ratios.add(
-                    figure.applyAsDouble(candidateResults.get(round)) / figure.applyAsDouble(peerResults.get(round)));
-        }
-        Collections.sort(ratios);
-        return ratios;
+        Collections.rotate(order, 1);
+        return results;
+    }
+
+    /** {@return the median of the ratios between two candidates in each round, or NaN if one was not selected} */
+    double ratio(String candidate, String peer, ToDoubleFunction<T> figure) {
+        return ratios(candidate, peer, figure).median();
+    }
+
+    /** {@return the ratios between two candidates in each round} */
+    Spread ratios(String candidate, String peer, ToDoubleFunction<T> figure) {
+        List<T> ofCandidate = results.getOrDefault(candidate, List.of());
+        List<T> ofPeer = results.getOrDefault(peer, List.of());
+        return Spread.of(IntStream.range(0, Math.min(ofCandidate.size(), ofPeer.size()))
+                .mapToDouble(round ->
+                        figure.applyAsDouble(ofCandidate.get(round)) / figure.applyAsDouble(ofPeer.get(round))));
+    }
+
+    Spread spread(String candidate, ToDoubleFunction<T> figure) {
+        return Spread.of(results.getOrDefault(candidate, List.of()).stream().mapToDouble(figure));
     }
 
     /** {@return the median of a figure of one candidate, or NaN if it was not selected} */
     double median(String candidate, ToDoubleFunction<T> figure) {
-        double[] sorted = results.getOrDefault(candidate, List.of()).stream()
-                .mapToDouble(figure)
-                .sorted()
-                .toArray();
-        return sorted.length == 0 ? Double.NaN : sorted[sorted.length / 2];
+        return spread(candidate, figure).median();
     }
 }

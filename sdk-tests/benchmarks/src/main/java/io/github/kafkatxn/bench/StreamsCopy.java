@@ -6,36 +6,48 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Properties;
+import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
+import org.apache.kafka.streams.kstream.Consumed;
+import org.apache.kafka.streams.kstream.Produced;
 
 /** Copies with Kafka Streams and {@code exactly_once_v2}. */
 final class StreamsCopy {
     private StreamsCopy() {}
 
-    static Copy withDefaults() {
-        return (bootstrapServers, group, input, output) -> start(bootstrapServers, group, input, output, Map.of());
-    }
-
-    static Copy withCommitInterval(Duration interval) {
+    static Copy withDefaults(Serde<?> values) {
         return (bootstrapServers, group, input, output) ->
-                start(bootstrapServers, group, input, output, Map.of("commit.interval.ms", interval.toMillis()));
+                start(bootstrapServers, group, input, output, values, Map.of());
     }
 
-    private static Copy.Running start(
-            String bootstrapServers, String group, String input, String output, Map<String, Object> settings)
+    /** Commits as rarely as the processor does in a backlog. */
+    static Copy tuned(Shape shape) {
+        Map<String, Object> settings = new HashMap<>(Map.of(
+                "commit.interval.ms", 250, "consumer.max.poll.records", 5_000, "consumer.receive.buffer.bytes", -1));
+        Clients.tunedProducer(shape).forEach((name, value) -> settings.put("producer." + name, value));
+        return (bootstrapServers, group, input, output) ->
+                start(bootstrapServers, group, input, output, shape.values(), settings);
+    }
+
+    private static <V> Copy.Running start(
+            String bootstrapServers,
+            String group,
+            String input,
+            String output,
+            Serde<V> values,
+            Map<String, Object> settings)
             throws Exception {
         StreamsBuilder builder = new StreamsBuilder();
-        builder.<byte[], byte[]>stream(input).to(output);
+        builder.stream(input, Consumed.with(Serdes.ByteArray(), values))
+                .to(output, Produced.with(Serdes.ByteArray(), values));
         Path state = Files.createTempDirectory("benchmark-streams-");
         Map<String, Object> config = new HashMap<>(settings);
         config.put("bootstrap.servers", bootstrapServers);
         config.put("application.id", group);
         config.put("processing.guarantee", "exactly_once_v2");
         config.put("auto.offset.reset", "earliest");
-        config.put("default.key.serde", Serdes.ByteArraySerde.class);
-        config.put("default.value.serde", Serdes.ByteArraySerde.class);
         config.put("state.dir", state.toString());
         Properties properties = new Properties();
         properties.putAll(config);

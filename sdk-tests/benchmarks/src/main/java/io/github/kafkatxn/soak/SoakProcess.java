@@ -29,10 +29,8 @@ final class SoakProcess {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx128m",
                 "-XX:+UseSerialGC",
-                "-Dorg.slf4j.simpleLogger.defaultLogLevel=info",
-                "-Dorg.slf4j.simpleLogger.log.org.apache.kafka=warn",
-                "-Dorg.slf4j.simpleLogger.showDateTime=true",
-                "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS",
+                "-Dbench.log=INFO",
+                "-Dbench.log.kafka=WARN",
                 "-cp",
                 System.getProperty("java.class.path"),
                 SoakInstance.class.getName()));

@@ -11,8 +11,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /** Copies with plain clients and one transaction for each poll. A failed transaction fails the benchmark. */
-final class TransactionalLoopCopy {
-    private TransactionalLoopCopy() {}
+final class PlainTransactionsCopy {
+    private PlainTransactionsCopy() {}
 
     static Copy withClientProperties(Map<String, Object> properties) {
         return (bootstrapServers, group, input, output) -> {
