@@ -33,7 +33,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Code of the README and of the guide about the producer. */
+/** The single calls with topic ids and with share acknowledgements behave as the guide and the Javadoc say. */
 @WithKafka
 @Timeout(120)
 @SuppressWarnings("FutureReturnValueIgnored") // the commit fails if a record was not delivered

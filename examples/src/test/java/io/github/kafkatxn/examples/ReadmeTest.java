@@ -28,9 +28,9 @@ class ReadmeTest {
 
     /** The classes whose code the guides quote. */
     private static final Pattern CODE = Pattern.compile("(ReadmeCode|MigrationCode|InDoubtCommitTest|Transfers"
-            + "|ActionFollower|LoopApp|SingleCallsApp|ShareApp|ProcessorApp|LoopAppTest"
+            + "|LoopApp|SingleCallsApp|ShareApp|ProcessorApp|LoopAppTest"
             + "|Bank|LocalKafka|OrderController|PaymentsApplication|SerdesContract|DatabaseTest"
-            + "|AgentApplication|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|ProducerGuideTest"
+            + "|AgentApplication|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest"
             + "|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
 
     private static final StringBuilder COMPILED = new StringBuilder();
