@@ -4,7 +4,6 @@ kafka-txn.processors.payments:
   max-dead-letters-in-a-row: 10
   dead-letters:
     replay-to-input-topics: true # if another group reads the orders, use replay-topic instead
-    replayed-by-group: payments-dead-letters # letters before the offsets of this group are never replayed
   output-topics: payments, notifications
 
 payments.limit-cents: 100000

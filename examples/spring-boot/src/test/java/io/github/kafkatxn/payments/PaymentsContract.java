@@ -132,6 +132,7 @@ abstract class PaymentsContract {
         try (var other = start(
                 "--spring.kafka.bootstrap-servers=" + servers,
                 "--kafka-txn.processors.payments.auto-startup=false",
+                "--kafka-txn.processors.payments.dead-letters.replayed-by-group=payments-dead-letters",
                 "--kafka-txn.processors.payments.dead-letter-topic=old-dead")) {
             String port = other.getEnvironment().getProperty("local.management.port");
 
