@@ -27,7 +27,7 @@
     <url>https://github.com/kafkatxn/kafka-txn</url>
   </scm>
 
-  <!-- The modules are in the profiles "all-modules" and "published". -->
+  <!-- The modules are in the profiles: most of them in "all-modules", some also in "published". -->
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
@@ -56,10 +56,8 @@
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
 
-    <!-- Formatting, Error Prone, Javadoc and dependencies are checked before the tests, unless a profile turns this off. -->
-    <gates.skip>false</gates.skip>
-    <gates.test.plugin>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/.*</gates.test.plugin>
-    <gates.test.warnings>-Werror</gates.test.warnings>
+    <!-- Only the profile "checks" lints the Javadoc. -->
+    <javadoc.lint.skip>true</javadoc.lint.skip>
     <!-- The JUnit tags that Surefire and Failsafe select. The profile "exhaustive" selects the other tests. -->
     <groups>!exhaustive</groups>
     <both.levels>any() | none()</both.levels>
@@ -289,7 +287,7 @@
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>3.12.0</version>
           <configuration>
-            <skip>${gates.skip}</skip>
+            <skip>${javadoc.lint.skip}</skip>
             <doclint>all</doclint>
             <failOnWarnings>true</failOnWarnings>
             <show>protected</show>
@@ -322,6 +320,24 @@
           <version>3.11.0</version>
         </plugin>
         <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-enforcer-plugin</artifactId>
+          <version>3.7.0</version>
+        </plugin>
+        <plugin>
+          <groupId>com.diffplug.spotless</groupId>
+          <artifactId>spotless-maven-plugin</artifactId>
+          <version>3.11.0</version>
+          <configuration>
+            <java>
+              <palantirJavaFormat>
+                <version>2.103.0</version>
+                <formatJavadoc>true</formatJavadoc>
+              </palantirJavaFormat>
+            </java>
+          </configuration>
+        </plugin>
+        <plugin>
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-maven-plugin</artifactId>
           <version>${spring-boot.version}</version>
@@ -337,195 +353,187 @@
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
-        <executions>
-          <execution>
-            <id>rules</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <phase>process-test-classes</phase>
-            <configuration>
-              <skip>${gates.skip}</skip>
-              <rules>
-                <requireJavaVersion>
-                  <version>[17,)</version>
-                </requireJavaVersion>
-                <requireMavenVersion>
-                  <version>[3.8.7,)</version>
-                </requireMavenVersion>
-                <dependencyConvergence>
-                  <includes>
-                    <include>*:*:*:*:compile</include>
-                  </includes>
-                </dependencyConvergence>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
-        <configuration>
-          <java>
-            <palantirJavaFormat>
-              <version>2.103.0</version>
-              <formatJavadoc>true</formatJavadoc>
-            </palantirJavaFormat>
-          </java>
-        </configuration>
-        <executions>
-          <execution>
-            <goals>
-              <goal>check</goal>
-            </goals>
-            <phase>process-test-classes</phase>
-            <configuration>
-              <skip>${gates.skip}</skip>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- Otherwise the compiler plugin would skip Error Prone if nothing has changed since a failed or unchecked build. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-clean-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>error-prone</id>
-            <goals>
-              <goal>clean</goal>
-            </goals>
-            <phase>generate-test-sources</phase>
-            <configuration>
-              <skip>${gates.skip}</skip>
-              <excludeDefaultDirectories>true</excludeDefaultDirectories>
-              <filesets>
-                <fileset>
-                  <directory>${project.build.directory}/maven-status/maven-compiler-plugin</directory>
-                  <includes>
-                    <include>compile/error-prone/**</include>
-                    <include>testCompile/**</include>
-                  </includes>
-                </fileset>
-              </filesets>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-testCompile</id>
-            <configuration>
-              <compilerArgs>
-                <arg>-Xlint:all,-processing,-classfile</arg>
-                <arg>${gates.test.warnings}</arg>
-                <arg>-XDcompilePolicy=simple</arg>
-                <arg>--should-stop=ifError=FLOW</arg>
-                <arg>${gates.test.plugin}</arg>
-              </compilerArgs>
-              <annotationProcessorPaths combine.children="append">
-                <path>
-                  <groupId>com.google.errorprone</groupId>
-                  <artifactId>error_prone_core</artifactId>
-                  <version>${errorprone.version}</version>
-                </path>
-              </annotationProcessorPaths>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- A second compilation, so that "mvn compile" starts an example without waiting for the checks. -->
-            <id>error-prone</id>
-            <goals>
-              <goal>compile</goal>
-            </goals>
-            <phase>process-test-sources</phase>
-            <configuration>
-              <skipMain>${gates.skip}</skipMain>
-              <showWarnings>true</showWarnings>
-              <compilerArgs>
-                <arg>-Xlint:all,-processing,-classfile</arg>
-                <arg>-Werror</arg>
-                <arg>-XDcompilePolicy=simple</arg>
-                <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
-              </compilerArgs>
-              <annotationProcessorPaths combine.children="append">
-                <path>
-                  <groupId>com.google.errorprone</groupId>
-                  <artifactId>error_prone_core</artifactId>
-                  <version>${errorprone.version}</version>
-                </path>
-                <path>
-                  <groupId>com.uber.nullaway</groupId>
-                  <artifactId>nullaway</artifactId>
-                  <version>${nullaway.version}</version>
-                </path>
-              </annotationProcessorPaths>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>analyze</id>
-            <goals>
-              <goal>analyze-only</goal>
-            </goals>
-            <phase>process-test-classes</phase>
-            <configuration>
-              <skip>${gates.skip}</skip>
-              <failOnWarning>true</failOnWarning>
-              <ignoredUnusedDeclaredDependencies>
-                <dependency>org.slf4j:slf4j-simple</dependency>
-                <dependency>io.zonky.test.postgres:*</dependency>
-                <dependency>org.postgresql:postgresql</dependency>
-                <dependency>com.h2database:h2</dependency>
-                <dependency>com.mysql:mysql-connector-j</dependency>
-                <dependency>org.mariadb.jdbc:mariadb-java-client</dependency>
-                <dependency>ch.qos.logback:logback-classic</dependency>
-                <dependency>io.opentelemetry.javaagent:opentelemetry-javaagent</dependency>
-                <dependency>org.bitbucket.b_c:jose4j</dependency>
-                <dependency>org.junit.jupiter:junit-jupiter-engine</dependency>
-                <dependency>com.tngtech.archunit:archunit-junit5-engine</dependency>
-                <dependency>io.github.kafkatxn:kafka-txn-apache-kafka-jars</dependency>
-              </ignoredUnusedDeclaredDependencies>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 
   <profiles>
     <profile>
+      <!-- mvn -B package -Pchecks: formatting, Error Prone, NullAway, Javadoc and dependencies of all modules; no tests -->
+      <id>checks</id>
+      <modules>
+        <module>sdk-tests/frameworks</module>
+        <module>sdk-tests/benchmarks</module>
+      </modules>
+      <properties>
+        <skipTests>true</skipTests>
+        <skipITs>true</skipITs>
+        <javadoc.lint.skip>false</javadoc.lint.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>rules</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <phase>process-test-classes</phase>
+                <configuration>
+                  <rules>
+                    <requireJavaVersion>
+                      <version>[17,)</version>
+                    </requireJavaVersion>
+                    <requireMavenVersion>
+                      <version>[3.8.7,)</version>
+                    </requireMavenVersion>
+                    <dependencyConvergence>
+                      <includes>
+                        <include>*:*:*:*:compile</include>
+                      </includes>
+                    </dependencyConvergence>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+                <phase>process-test-classes</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- Otherwise the compiler plugin would skip Error Prone if nothing has changed since a failed or unchecked build. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>error-prone</id>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <phase>initialize</phase>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.directory}/maven-status/maven-compiler-plugin</directory>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <showWarnings>true</showWarnings>
+                  <compilerArgs>
+                    <arg>-Xlint:all,-processing,-classfile</arg>
+                    <arg>-Werror</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths combine.children="append">
+                    <path>
+                      <groupId>com.google.errorprone</groupId>
+                      <artifactId>error_prone_core</artifactId>
+                      <version>${errorprone.version}</version>
+                    </path>
+                    <path>
+                      <groupId>com.uber.nullaway</groupId>
+                      <artifactId>nullaway</artifactId>
+                      <version>${nullaway.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <showWarnings>true</showWarnings>
+                  <compilerArgs>
+                    <arg>-Xlint:all,-processing,-classfile</arg>
+                    <arg>-Werror</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/.*</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths combine.children="append">
+                    <path>
+                      <groupId>com.google.errorprone</groupId>
+                      <artifactId>error_prone_core</artifactId>
+                      <version>${errorprone.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>analyze</id>
+                <goals>
+                  <goal>analyze-only</goal>
+                </goals>
+                <phase>process-test-classes</phase>
+                <configuration>
+                  <failOnWarning>true</failOnWarning>
+                  <ignoredUnusedDeclaredDependencies>
+                    <dependency>org.slf4j:slf4j-simple</dependency>
+                    <dependency>io.zonky.test.postgres:*</dependency>
+                    <dependency>org.postgresql:postgresql</dependency>
+                    <dependency>com.h2database:h2</dependency>
+                    <dependency>com.mysql:mysql-connector-j</dependency>
+                    <dependency>org.mariadb.jdbc:mariadb-java-client</dependency>
+                    <dependency>ch.qos.logback:logback-classic</dependency>
+                    <dependency>io.opentelemetry.javaagent:opentelemetry-javaagent</dependency>
+                    <dependency>org.bitbucket.b_c:jose4j</dependency>
+                    <dependency>org.junit.jupiter:junit-jupiter-engine</dependency>
+                    <dependency>com.tngtech.archunit:archunit-junit5-engine</dependency>
+                    <dependency>io.github.kafkatxn:kafka-txn-apache-kafka-jars</dependency>
+                  </ignoredUnusedDeclaredDependencies>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- mvn -B verify -Pexhaustive: only the tests that "mvn -B verify" leaves out -->
       <id>exhaustive</id>
-      <!-- Moves these modules to the front, which keeps the two busiest apart: examples and contracts. -->
       <modules>
+        <!-- Moves these modules to the front, which keeps the two busiest apart: examples and contracts. -->
         <module>examples</module>
         <module>sdk/spring-boot-starter</module>
         <module>sdk-tests/standalone-cluster</module>
         <module>examples/bank</module>
+        <!-- The first level does not build these. -->
+        <module>sdk-tests/frameworks</module>
+        <module>sdk-tests/benchmarks</module>
       </modules>
       <properties>
         <groups>exhaustive</groups>
         <!-- These tests mostly wait for brokers, so several JVMs, each with brokers of its own, take much less time. -->
         <surefire.forks>3</surefire.forks>
-        <gates.skip>true</gates.skip>
-        <gates.test.plugin />
-        <gates.test.warnings />
       </properties>
     </profile>
     <profile>
@@ -553,7 +561,17 @@
         <module>examples/bank</module>
         <module>examples/spring-boot</module>
         <module>sdk-tests/api</module>
-        <module>sdk-tests/frameworks</module>
+      </modules>
+    </profile>
+    <profile>
+      <!-- mvn -q -pl sdk-tests/benchmarks -am compile exec:exec -Dbench.args=help -->
+      <id>benchmarks</id>
+      <activation>
+        <property>
+          <name>bench.args</name>
+        </property>
+      </activation>
+      <modules>
         <module>sdk-tests/benchmarks</module>
       </modules>
     </profile>
@@ -579,7 +597,6 @@
       </modules>
       <properties>
         <skipITs>true</skipITs>
-        <gates.skip>true</gates.skip>
       </properties>
       <!-- The steps for tests have no phase. If Maven only skipped them, it would still download the libraries of the tests. -->
       <build>
@@ -625,15 +642,6 @@
             </executions>
           </plugin>
           <plugin>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>analyze</id>
-                <phase>none</phase>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
             <version>3.4.0</version>
@@ -658,9 +666,6 @@
       </activation>
       <properties>
         <groups>${both.levels}</groups>
-        <gates.skip>true</gates.skip>
-        <gates.test.plugin />
-        <gates.test.warnings />
       </properties>
     </profile>
     <profile>
@@ -683,14 +688,14 @@
       </activation>
       <properties>
         <skipITs>true</skipITs>
-        <gates.skip>true</gates.skip>
-        <gates.test.plugin />
-        <gates.test.warnings />
       </properties>
     </profile>
     <profile>
       <!-- mvn -q -Psoak -pl sdk-tests/benchmarks -am compile exec:exec -->
       <id>soak</id>
+      <modules>
+        <module>sdk-tests/benchmarks</module>
+      </modules>
       <properties>
         <bench.main>io.github.kafkatxn.soak.Soak</bench.main>
       </properties>

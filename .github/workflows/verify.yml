@@ -6,7 +6,11 @@ on:
 jobs:
   verify:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 75
+    strategy:
+      fail-fast: false
+      matrix:
+        java: [17, 21, 25]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4
@@ -15,11 +19,15 @@ jobs:
           # The last version runs the build. VirtualThreadsTest finds the other one in JAVA_HOME_25_X64.
           java-version: |
             25
-            17
+            ${{ matrix.java }}
           cache: maven
-      - run: .ci/run
+      # The static checks and the second level run once.
+      - if: matrix.java == 17
+        run: .ci/run
+      - if: matrix.java != 17
+        run: mvn -B verify
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: test-logs
+          name: test-logs-${{ matrix.java }}
           path: '**/target/*-reports/*.txt'

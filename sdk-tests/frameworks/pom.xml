@@ -22,6 +22,8 @@
   </modules>
 
   <properties>
+    <!-- Only the exhaustive level builds these modules, so it runs all their tests. -->
+    <groups>${both.levels}</groups>
     <surefire.forks>1</surefire.forks>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>

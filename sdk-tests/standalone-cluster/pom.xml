@@ -390,6 +390,9 @@
     <profile>
       <!-- Tests the packaged jar with the other minor versions of the client too. -->
       <id>all-clients</id>
+      <properties>
+        <groups>${both.levels}</groups>
+      </properties>
       <build>
         <plugins>
           <plugin>

@@ -16,7 +16,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Drives the decisions of the ledger with three members and two partitions. A run has faults first, and then a calm
- * phase in which all records must finish. The same seed gives the same run. {@code -Dledger.seeds} sets their number.
+ * phase in which all records must finish. The same seed gives the same run. {@code -Dledger.seeds} sets their number,
+ * and {@code -Dledger.seed} the first one.
  */
 class LedgerSimulationTest {
     private static final int MEMBERS = 3;
@@ -33,7 +34,7 @@ class LedgerSimulationTest {
     @Test
     @Tag("exhaustive")
     void furtherSeedsReachEachFaultAndEachDecision() {
-        assertThat(eventsOf(500, Long.getLong("ledger.seeds", 5_000)))
+        assertThat(eventsOf(Long.getLong("ledger.seed", 500), Long.getLong("ledger.seeds", 5_000)))
                 .containsAll(Arrays.stream(Fault.values()).map(Fault::name).toList())
                 .containsAll(Arrays.stream(Check.values()).map(Check::name).toList())
                 .contains("reader behind the cut", "start offset below the floor");

@@ -1,0 +1,41 @@
+# The tests that take too long for each change. A failure prints its seed.
+name: long
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+jobs:
+  long:
+    name: ${{ matrix.name }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - name: simulations of the core and the ledger
+            run: >-
+              mvn -B -pl sdk -am test -Dsurefire.failIfNoSpecifiedTests=false -Dtest=CoreSimulationTest,LedgerSimulationTest
+              -Dsimulation.core.seed="$SEED" -Dsimulation.core.steps=50000000 -Dledger.seed="$SEED" -Dledger.seeds=100000
+          - name: simulations of the cluster and the processors
+            run: mvn -B -Psimulation -pl sdk-tests/contracts -am test
+          - name: differential tests
+            run: mvn -B -Pdifferential -pl sdk-tests/reference-cluster -am test
+          - name: all clients
+            run: mvn -B -Pall-clients -pl sdk-tests/standalone-cluster -am verify
+    env:
+      # These two simulations count up from a fixed seed. The other tests draw theirs.
+      SEED: ${{ github.run_number }}000000
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - run: ${{ matrix.run }}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: test-logs-${{ strategy.job-index }}
+          path: '**/target/*-reports/*.txt'
