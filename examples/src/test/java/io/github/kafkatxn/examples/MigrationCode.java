@@ -41,7 +41,8 @@ final class MigrationCode {
     }
 
     static ExactlyOnceProcessor topicPattern() {
-        Topic<String, String> tenants = Topic.matching("orders-.+", Serdes::String, Serdes::String);
+        Topic<String, String> tenants =
+                Topic.matching("orders-.+", Serdes::String, Serdes::String).skipMovedRecords();
         var processor = ExactlyOnceProcessor.builder("localhost:9092", "payments")
                 .on(tenants, (order, outputs) -> outputs.send(PAYMENTS, order.topic(), toPayment(order.value())))
                 .deadLetterTopic("orders-dead")

@@ -50,11 +50,12 @@ final class MeterSet {
     }
 
     /** The registry has a strong reference to a gauge of this kind until the gauge is removed. */
-    void gauge(String name, String unit, String description, Supplier<Number> value) {
+    void gauge(String name, String unit, String description, Supplier<Number> value, String... tags) {
         added(Gauge.builder(name, value)
                 .baseUnit(unit)
                 .description(description)
                 .tags(common)
+                .tags(tags)
                 .register(registry));
     }
 

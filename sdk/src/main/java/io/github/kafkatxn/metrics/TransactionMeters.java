@@ -2,6 +2,7 @@ package io.github.kafkatxn.metrics;
 
 import io.github.kafkatxn.processor.Guarantee;
 import io.github.kafkatxn.processor.ProcessorListener.Settlement;
+import io.github.kafkatxn.processor.WaitReason;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
 import io.github.kafkatxn.producer.TransactionListener.Outcome;
 import io.github.kafkatxn.result.ErrorCategory;
@@ -9,6 +10,8 @@ import io.github.kafkatxn.result.Operation;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.Timer;
+import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -40,6 +43,9 @@ final class TransactionMeters {
 
     /** Records that wait because of {@code maxDeadLettersInARow}, by lane. */
     final Map<Integer, Integer> suspended = new ConcurrentHashMap<>();
+
+    /** Partitions that are not read, by reason and lane. Only the constructor adds reasons. */
+    final Map<WaitReason, Map<Integer, Integer>> held = new EnumMap<>(WaitReason.class);
 
     /** Records that wait for their next attempt, by lane. */
     final Map<Integer, Integer> waiting = new ConcurrentHashMap<>();
@@ -107,6 +113,18 @@ final class TransactionMeters {
                 "records",
                 "Input records that wait because of maxDeadLettersInARow",
                 () -> suspended.values().stream().mapToInt(count -> count).sum());
+        for (WaitReason reason : List.of(
+                WaitReason.PAUSED, WaitReason.NOT_AUTHORIZED, WaitReason.MISPLACED_RECORD, WaitReason.FORMER_GROUP)) {
+            Map<Integer, Integer> byLane = new ConcurrentHashMap<>();
+            held.put(reason, byLane);
+            meters.gauge(
+                    "kafka.txn.held.partitions",
+                    "partitions",
+                    "Assigned partitions that are not read",
+                    () -> byLane.values().stream().mapToInt(count -> count).sum(),
+                    "reason",
+                    PerConstant.tagValue(reason));
+        }
         meters.gauge(
                 "kafka.txn.waiting.records",
                 "records",

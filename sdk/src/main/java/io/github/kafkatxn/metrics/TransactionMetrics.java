@@ -2,6 +2,7 @@ package io.github.kafkatxn.metrics;
 
 import io.github.kafkatxn.processor.Guarantee;
 import io.github.kafkatxn.processor.ProcessorListener;
+import io.github.kafkatxn.processor.WaitReason;
 import io.github.kafkatxn.producer.TransactionListener;
 import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.result.Operation;
@@ -48,6 +49,9 @@ import org.apache.kafka.common.TopicPartition;
  * <td>committed moves of a record to a retry topic</td></tr>
  * <tr><td>{@code kafka.txn.suspended.records}</td><td>gauge</td><td></td>
  * <td>input records that wait because of {@code maxDeadLettersInARow}</td></tr>
+ * <tr><td>{@code kafka.txn.held.partitions}</td><td>gauge</td><td>{@code reason}</td>
+ * <td>assigned partitions that are not read: {@code paused} by topic, {@code not_authorized}, {@code misplaced_record}
+ * or {@code former_group}</td></tr>
  * <tr><td>{@code kafka.txn.lag}</td><td>gauge</td><td></td>
  * <td>uncommitted offsets in the partitions of this instance; in a share group, the lag of the whole group</td></tr>
  * <tr><td>{@code kafka.txn.waiting.records}</td><td>gauge</td><td></td>
@@ -274,6 +278,14 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
     @Override
     public void onSuspendedRecords(int lane, int records) {
         meters.suspended.put(lane, records);
+    }
+
+    @Override
+    public void onHeldPartitions(int lane, WaitReason reason, int partitions) {
+        Map<Integer, Integer> byLane = meters.held.get(reason);
+        if (byLane != null) {
+            byLane.put(lane, partitions);
+        }
     }
 
     @Override

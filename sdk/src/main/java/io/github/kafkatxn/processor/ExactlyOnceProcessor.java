@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.processor.internal.Lane;
+import io.github.kafkatxn.processor.internal.settings.Checks;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -72,12 +73,53 @@ public final class ExactlyOnceProcessor extends Processor {
     }
 
     /**
+     * Pauses one topic in this instance until {@link #resume(String)}, and returns immediately. The other topics and
+     * the other instances continue. Running transforms finish, and each partition commits up to its first unfinished
+     * record. The pause also applies to partitions that the instance receives later.
+     *
+     * <p>Records of the topic that are already in a retry or replay topic continue, because they share its partitions
+     * with those of other topics. To stop them too, pause that topic.
+     *
+     * @param topic an input, retry or replay topic. If it matches a pattern, it does not have to exist yet
+     * @throws IllegalArgumentException if the processor does not read such a topic
+     */
+    public void pause(String topic) {
+        setPaused(topic, true);
+    }
+
+    /**
+     * Ends a {@link #pause(String)}, and returns immediately. Does nothing if the topic is not paused. This method does
+     * not end a {@link #pause()} of the whole processor, and {@link #resume()} does not end the pause of a topic.
+     *
+     * @param topic an input, retry or replay topic
+     * @throws IllegalArgumentException if the processor does not read such a topic
+     */
+    public void resume(String topic) {
+        setPaused(topic, false);
+    }
+
+    private void setPaused(String topic, boolean paused) {
+        Objects.requireNonNull(topic, "topic");
+        Checks.require(
+                settings.inputs.contains(topic)
+                        || settings.inputs.subscription().contains(topic),
+                "the processor does not read the topic " + topic + ". Its input topics are " + settings.inputs);
+        // If two threads pause and resume at once, all lanes must end in the same state.
+        synchronized (lanes) {
+            lanes.forEach(lane -> lane.operations().setPaused(topic, paused));
+        }
+    }
+
+    /**
      * Turns the record that blocks a partition into a dead letter, without a further attempt and without the retry
      * topics. Interrupts its transform if one runs. With a database, the processor stores the letter there first, so
      * the record cannot be both applied and a dead letter.
      *
      * <p>If the record is the first of a running batch, the processor tries the records one by one, and refuses if this
      * one succeeds within 5 seconds. The status then names the slow record.
+     *
+     * <p>The letter of a {@linkplain WaitReason#MISPLACED_RECORD misplaced record} only keeps it. No replay sends that
+     * letter, because it would reach the transform as a record of the wrong topic.
      *
      * <p>Waits at most 25 seconds. Do not call this method from a transform or a listener.
      *

@@ -24,7 +24,8 @@ public record PartitionStatus(
      * @param offset of the record
      * @param reason why it is not committed
      * @param since when the partition began to wait for it, as far as this instance knows
-     * @param failure the exception of its last failed attempt, as text; empty if there is none
+     * @param failure the exception of its last failed attempt, as text, or the cause for which the partition is not
+     *     read; empty if there is none
      * @param transactionalId of the other producer, for {@link WaitReason#OPEN_TRANSACTION}. Null for other reasons,
      *     and if the processor may not describe that id
      */

@@ -129,6 +129,18 @@ public interface ProcessorListener {
     default void onSuspendedRecords(int lane, int records) {}
 
     /**
+     * The number of partitions has changed that the lane does not read for one reason.
+     * {@link ExactlyOnceProcessor#status()} names them. A {@link ShareProcessor} never calls this method.
+     *
+     * @param lane number of the lane
+     * @param reason {@link WaitReason#NOT_AUTHORIZED}, {@link WaitReason#MISPLACED_RECORD},
+     *     {@link WaitReason#FORMER_GROUP}, or {@link WaitReason#PAUSED} for the pause of one topic. Later versions can
+     *     add reasons
+     * @param partitions how many such partitions the lane has now
+     */
+    default void onHeldPartitions(int lane, WaitReason reason, int partitions) {}
+
+    /**
      * The default of {@link #onDeadLetter(int, TopicPartition, long, Throwable)} calls this method.
      *
      * @param lane number of the lane

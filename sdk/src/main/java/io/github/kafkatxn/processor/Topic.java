@@ -37,16 +37,19 @@ public final class Topic<K, V> {
 
     private final String name;
     private final boolean isPattern;
+    private final boolean skipsMovedRecords;
     private final Supplier<? extends Serde<K>> keySerde;
     private final Supplier<? extends Serde<V>> valueSerde;
 
     private Topic(
             String name,
             boolean isPattern,
+            boolean skipsMovedRecords,
             Supplier<? extends Serde<K>> keySerde,
             Supplier<? extends Serde<V>> valueSerde) {
         this.name = name;
         this.isPattern = isPattern;
+        this.skipsMovedRecords = skipsMovedRecords;
         this.keySerde = Objects.requireNonNull(keySerde, "keySerde");
         this.valueSerde = Objects.requireNonNull(valueSerde, "valueSerde");
     }
@@ -65,7 +68,7 @@ public final class Topic<K, V> {
     public static <K, V> Topic<K, V> of(
             String name, Supplier<? extends Serde<K>> keySerde, Supplier<? extends Serde<V>> valueSerde) {
         PropertyChecks.checkTopicName("topic", name);
-        return new Topic<>(name, false, keySerde, valueSerde);
+        return new Topic<>(name, false, false, keySerde, valueSerde);
     }
 
     /**
@@ -78,7 +81,8 @@ public final class Topic<K, V> {
      *
      * <p>The topics that exist at the first start of the group follow {@code auto.offset.reset}. The processor reads
      * each later topic from its first record, and continues if a topic is deleted. A pattern never matches the retry,
-     * replay, dead-letter and state topics of its processor.
+     * replay, dead-letter and state topics of its processor. For those of other processors, see
+     * {@link #skipMovedRecords()}.
      *
      * <p>If several transforms could receive a topic, the one that has its name gets it. Otherwise the first pattern
      * that was added to the builder gets it.
@@ -106,7 +110,32 @@ public final class Topic<K, V> {
             throw new IllegalArgumentException(
                     "the topic pattern " + regex + " has a numbered back reference. Use a named group and \\k<name>");
         }
-        return new Topic<>(regex, true, keySerde, valueSerde);
+        return new Topic<>(regex, true, false, keySerde, valueSerde);
+    }
+
+    /**
+     * Returns this pattern with the rule that it skips the failed records of other groups. A pattern can match the
+     * retry, replay and dead-letter topics of another service. Without this rule, the transform receives their records
+     * in addition to the originals, and the processor only warns.
+     *
+     * <p>The processor skips a record if its headers say that another group has moved it there, and name an original
+     * topic that this processor reads. It also skips the state of that group's dead letters. So do not use the rule if
+     * an application forwards dead letters with their headers to another input topic.
+     *
+     * @return a new pattern; this one does not change
+     * @throws IllegalStateException if this is no {@linkplain #matching pattern}
+     */
+    public Topic<K, V> skipMovedRecords() {
+        if (!isPattern) {
+            throw new IllegalStateException(
+                    "the topic " + name + " is no pattern. Call skipMovedRecords() on the result of Topic.matching");
+        }
+        return new Topic<>(name, true, true, keySerde, valueSerde);
+    }
+
+    /** {@return whether {@link #skipMovedRecords()} has created this object} */
+    public boolean skipsMovedRecords() {
+        return skipsMovedRecords;
     }
 
     /** {@return the topic with this name and the same serdes} */
@@ -134,12 +163,13 @@ public final class Topic<K, V> {
         return valueSerde.get();
     }
 
-    /** {@return whether the other topic has the same name and the same suppliers of serdes} */
+    /** {@return whether the other topic has the same name, the same rules and the same suppliers of serdes} */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof Topic<?, ?> topic
                 && name.equals(topic.name)
                 && isPattern == topic.isPattern
+                && skipsMovedRecords == topic.skipsMovedRecords
                 && keySerde.equals(topic.keySerde)
                 && valueSerde.equals(topic.valueSerde);
     }

@@ -19,7 +19,7 @@ public enum WaitReason {
     OTHER_RECORDS,
     /** The record has its outputs, but the brokers have not committed them yet. */
     COMMIT,
-    /** The processor is paused. */
+    /** The processor, or {@linkplain ExactlyOnceProcessor#pause(String) this topic}, is paused. */
     PAUSED,
     /** Another producer has an open transaction in the input partition, so the processor cannot read later records. */
     OPEN_TRANSACTION,
@@ -28,5 +28,23 @@ public enum WaitReason {
      * The processor has reached its {@linkplain ProcessorBuilder#rateLimit rate limit}. The partition may still
      * advance, but later records wait for their turn.
      */
-    RATE_LIMIT
+    RATE_LIMIT,
+
+    /**
+     * The topic matches a {@linkplain Topic#matching pattern}, but the principal may not read it. The partition
+     * continues a few seconds after the principal has received that permission.
+     */
+    NOT_AUTHORIZED,
+
+    /**
+     * The topic matches a {@linkplain Topic#matching pattern}, but the record is a replay, a retry, a dead letter or
+     * the state of the dead letters of this group. {@link ExactlyOnceProcessor#deadLetter} releases the partition.
+     */
+    MISPLACED_RECORD,
+
+    /**
+     * The record is a retry or a replay of a {@linkplain ProcessorBuilder#formerGroups former group}, which may still
+     * process it.
+     */
+    FORMER_GROUP
 }

@@ -213,7 +213,7 @@ class TransactionMetricsTest {
         metrics.onSettled(0, Settlement.COMMITTED);
         theGuaranteeOfAShareProcessorIsCounted();
 
-        assertThat(before).hasSizeLessThanOrEqualTo(104);
+        assertThat(before).hasSizeLessThanOrEqualTo(108);
         assertThat(before)
                 .containsExactlyInAnyOrderElementsOf(
                         registry.getMeters().stream().map(Meter::getId).toList());

@@ -98,6 +98,7 @@ class EndpointRequestsTest {
             assertRefused(LETTERS + "/orders-0", "{'ofset':1}", "field ofset");
             assertRefused("kafkatxn/payments", "{'action':'pause','partition':0}", "field partition");
             assertRefused("kafkatxn/payments", "{'action':'stop'}", "pause, resume or restart");
+            assertRefused("kafkatxn/payments", "{'action':'restart','topic':'orders'}", "must be pause or resume");
             assertRefused("kafkatxn/payments", "{}", "action");
             assertRefused("kafkatxn/other", "{'action':'pause'}", "other");
             assertRefused(LETTERS, "{'action':'discard','all':true,'dryRun':'yes'}", "dryRun=yes");

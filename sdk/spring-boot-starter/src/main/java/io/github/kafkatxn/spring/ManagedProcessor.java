@@ -114,11 +114,14 @@ public final class ManagedProcessor {
      * @throws InterruptedException if the thread is interrupted. The request may still take effect
      */
     public DeadLetterResult deadLetter(TopicPartition partition, long offset) throws InterruptedException {
+        return requireConsumerGroup("in which no record blocks a partition").deadLetter(partition, offset);
+    }
+
+    private ExactlyOnceProcessor requireConsumerGroup(String otherwise) {
         if (requireStarted() instanceof ExactlyOnceProcessor member) {
-            return member.deadLetter(partition, offset);
+            return member;
         }
-        throw new IllegalStateException(
-                "the processor " + name + " uses a share group, in which no record blocks a partition");
+        throw new IllegalStateException("the processor " + name + " uses a share group, " + otherwise);
     }
 
     boolean replaysToInputTopics() {
@@ -178,6 +181,34 @@ public final class ManagedProcessor {
                 shouldRun = true;
                 tracker.setPaused(false);
             }
+        });
+    }
+
+    /**
+     * Pauses one topic until {@link #resume(String)} or the next start; see {@link ExactlyOnceProcessor#pause(String)}.
+     *
+     * @param topic an input, retry or replay topic
+     * @throws IllegalStateException if the processor is stopped, has failed, or uses a share group
+     * @throws IllegalArgumentException if the processor does not read such a topic
+     */
+    public void pause(String topic) {
+        locked(() -> {
+            requireConsumerGroup("which cannot pause one topic").pause(topic);
+            LOG.info("{}: pausing the topic {}", name, topic);
+        });
+    }
+
+    /**
+     * Ends the pause of one topic. Does nothing if that topic is not paused.
+     *
+     * @param topic an input, retry or replay topic
+     * @throws IllegalStateException if the processor is stopped, has failed, or uses a share group
+     * @throws IllegalArgumentException if the processor does not read such a topic
+     */
+    public void resume(String topic) {
+        locked(() -> {
+            requireConsumerGroup("which cannot pause one topic").resume(topic);
+            LOG.info("{}: resuming the topic {}", name, topic);
         });
     }
 

@@ -18,6 +18,14 @@ record PartitionView(long position, long lag, @Nullable Wait waiting) {
         return views;
     }
 
+    static List<String> pausedTopics(List<PartitionStatus> partitions) {
+        return partitions.stream()
+                .filter(each -> each.waiting() != null && each.waiting().reason() == WaitReason.PAUSED)
+                .map(each -> each.partition().topic())
+                .distinct()
+                .toList();
+    }
+
     /** {@return the waits that the application has not asked for} It has asked for a pause and for a retry delay. */
     static Map<String, Wait> stuck(List<PartitionStatus> partitions) {
         Map<String, Wait> stuck = new LinkedHashMap<>();

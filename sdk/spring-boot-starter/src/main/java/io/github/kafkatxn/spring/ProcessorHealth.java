@@ -30,8 +30,11 @@ final class ProcessorHealth implements HealthIndicator {
         details.put("lag", status.lag());
         details.put("lastCommit", status.lastCommit());
         details.put("outage", status.outage());
-        var stuck = PartitionView.stuck(processor.partitions());
+        var partitions = processor.partitions();
+        var stuck = PartitionView.stuck(partitions);
         details.put("stuck", stuck.isEmpty() ? null : stuck);
+        var paused = PartitionView.pausedTopics(partitions);
+        details.put("pausedTopics", paused.isEmpty() || status.state() == ProcessorStatus.State.PAUSED ? null : paused);
         int suspended = processor.suspendedRecords();
         details.put("suspendedRecords", suspended == 0 ? null : suspended);
         details.put("preflight", status.preflight());

@@ -52,20 +52,37 @@ final class ProcessorsEndpoint {
     }
 
     @WriteOperation
-    public ProcessorStatus control(@Selector String name, String action) {
+    public ProcessorStatus control(@Selector String name, String action, @Nullable String topic) {
         try {
             ManagedProcessor processor = processors.get(name);
-            switch (action.toLowerCase(Locale.ROOT)) {
-                case "pause" -> processor.pause();
-                case "resume" -> processor.resume();
-                case "restart" -> processor.restart();
-                default -> throw new IllegalArgumentException("action=" + action + " must be pause, resume or restart");
+            if (topic == null) {
+                control(processor, action);
+            } else {
+                controlTopic(processor, action, topic);
             }
             return statusOf(processor);
         } catch (IllegalArgumentException | IllegalStateException e) {
             String message = String.valueOf(e.getMessage());
             LOG.warn("{}: the endpoint kafkatxn has rejected a request: {}", name, message);
             throw new InvalidEndpointRequestException(message, message, e);
+        }
+    }
+
+    private static void control(ManagedProcessor processor, String action) {
+        switch (action.toLowerCase(Locale.ROOT)) {
+            case "pause" -> processor.pause();
+            case "resume" -> processor.resume();
+            case "restart" -> processor.restart();
+            default -> throw new IllegalArgumentException("action=" + action + " must be pause, resume or restart");
+        }
+    }
+
+    private static void controlTopic(ManagedProcessor processor, String action, String topic) {
+        switch (action.toLowerCase(Locale.ROOT)) {
+            case "pause" -> processor.pause(topic);
+            case "resume" -> processor.resume(topic);
+            default ->
+                throw new IllegalArgumentException("with a topic, action=" + action + " must be pause or resume");
         }
     }
 

@@ -51,7 +51,7 @@ class EndpointMessagesTest {
 
                     eventually().until(() -> endpoint.statuses().toString().contains("OutageException"));
                     assertMessage(endpoint.statuses(), shown);
-                    assertMessage(endpoint.control("payments", "resume"), shown);
+                    assertMessage(endpoint.control("payments", "resume", null), shown);
                     assertMessage(
                             eventually()
                                     .until(

@@ -36,6 +36,7 @@ import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 /** The properties, the health, the gauge and the endpoint for failed records. */
@@ -108,6 +109,31 @@ class FailedRecordsTest {
                                 .containsExactly("2", "0");
                         assertThat(health(context).getDetails()).doesNotContainKeys("stuck", "suspendedRecords");
                     });
+                });
+    }
+
+    @Test
+    void anOperatorPausesOneTopic() {
+        broken.set(false);
+        with("max-attempts=1")
+                .withPropertyValues("management.endpoints.web.exposure.include=kafkatxn")
+                .run(context -> {
+                    var endpoint = context.getBean(ProcessorsEndpoint.class);
+                    endpoint.control("payments", "pause", "orders");
+                    kafka.produce("orders", "a", "1");
+
+                    eventually().untilAsserted(() -> {
+                        assertThat(health(context).getStatus()).isEqualTo(Status.UP);
+                        assertThat(health(context).getDetails())
+                                .containsEntry("pausedTopics", List.of("orders"))
+                                .containsEntry("lag", 1L)
+                                .doesNotContainKey("stuck");
+                    });
+                    assertThat(kafka.records("payments")).isEmpty();
+
+                    endpoint.control("payments", "resume", "orders");
+                    eventually().until(() -> kafka.records("payments").size() == 1);
+                    assertThat(health(context).getDetails()).doesNotContainKey("pausedTopics");
                 });
     }
 

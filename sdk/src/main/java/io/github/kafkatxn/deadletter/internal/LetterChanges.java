@@ -83,6 +83,9 @@ public final class LetterChanges implements AutoCloseable {
                         "The " + (target.equals(settings.replayTopic()) ? "replay" : "retry") + " topic " + target
                                 + " does not exist. Check its name, or create it");
             }
+            if (target != null) {
+                call.hints.checkRecords(target, call.partitions(target));
+            }
             boolean byId = filter.ids().isPresent();
             return call.run("replayed", filter, (id, letter, origin) -> {
                 call.replay(id, letter.record(), origin, target, byId);

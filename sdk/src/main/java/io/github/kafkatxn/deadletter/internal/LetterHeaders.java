@@ -28,6 +28,9 @@ public final class LetterHeaders {
     /** The prefix of the headers of a record in a retry topic. */
     public static final String RETRY = "kafkatxn.retry.";
 
+    /** The header of a dead letter whose record was in an input topic, but was no input. */
+    public static final String FOREIGN = "foreign";
+
     private static final Set<String> REASON = Set.of(DEAD_LETTER + "exception", DEAD_LETTER + "message");
 
     private static final String OWN_FAILURE = "own-failure";
@@ -119,6 +122,11 @@ public final class LetterHeaders {
         }
         Fields fields = new Fields(isDeadLetter(headers) ? DEAD_LETTER : RETRY, headers);
         return topic.equals(fields.text("topic")) ? null : fields.text("group");
+    }
+
+    /** {@return the original topic of a record that a group has {@linkplain #movedBy moved}, or null} */
+    public static @Nullable String movedFrom(Headers headers) {
+        return new Fields(isDeadLetter(headers) ? DEAD_LETTER : RETRY, headers).text("topic");
     }
 
     /** {@return the headers of a dead letter, without {@code exception} and {@code message} of its last set} */

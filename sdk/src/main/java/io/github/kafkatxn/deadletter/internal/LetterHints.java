@@ -1,5 +1,6 @@
 package io.github.kafkatxn.deadletter.internal;
 
+import io.github.kafkatxn.deadletter.DeadLettersException;
 import io.github.kafkatxn.deadletter.Letter;
 import io.github.kafkatxn.deadletter.LetterHint;
 import io.github.kafkatxn.deadletter.LetterHint.Kind;
@@ -7,7 +8,11 @@ import io.github.kafkatxn.internal.topic.GroupTopics;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,6 +26,9 @@ final class LetterHints {
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(15);
 
     private static final int LONGEST_GROUP = 200;
+
+    /** This many records of a target show what it is for. */
+    private static final int SAMPLE = 10;
 
     private final LetterSettings settings;
     private final LetterClients clients;
@@ -95,6 +103,47 @@ final class LetterHints {
                     Kind.UNCONFIRMED_TARGET,
                     "Letters in the topic " + topic + " may never be processed, because " + name + " does not read it. "
                             + known + (topics.members() == 0 ? ". If the processor is stopped, start it first" : ""));
+        }
+    }
+
+    /**
+     * Call it before the first letter is sent to a replay or retry topic. Only its records show that it is an input.
+     */
+    void checkRecords(String target, int partitions) {
+        List<Boolean> areRetries = new ArrayList<>();
+        try {
+            Map<Integer, Long> starts = clients.offsets(target, partitions, OffsetSpec.earliest());
+            // An open transaction must not delay the call.
+            Map<TopicPartition, Long> ends = clients.admin
+                    .topics()
+                    .offsets(
+                            LetterClients.partitions(target, partitions),
+                            OffsetSpec.latest(),
+                            IsolationLevel.READ_COMMITTED,
+                            clients.deadline().within(LONGEST_WAIT))
+                    .values();
+            for (Map.Entry<TopicPartition, Long> end : ends.entrySet()) {
+                long start = starts.getOrDefault(end.getKey().partition(), 0L);
+                boolean needsMore = clients.read(end.getKey(), start, end.getValue(), record -> {
+                    areRetries.add(LetterHeaders.retryOrigin(record.headers()).value() != null);
+                    return areRetries.size() < SAMPLE;
+                });
+                if (!needsMore) {
+                    break;
+                }
+            }
+        } catch (DeadLettersException | KafkaException e) {
+            // A replay needs no permission to read its target.
+            LOG.debug("{}: could not read the records of {}", settings, target, e);
+        }
+        if (!areRetries.isEmpty() && !areRetries.contains(true)) {
+            targetIsInput = true;
+            add(
+                    Kind.UNCONFIRMED_TARGET,
+                    "The target " + target
+                            + " is probably an input topic, because its first records are neither replays"
+                            + " nor retries. Letters would stop its partitions, or reach the wrong transform. Name the"
+                            + " replay topic of the processor");
         }
     }
 

@@ -162,6 +162,8 @@ final class LetterScan {
                     + " is damaged. See acceptLostState()";
         } else if (origin == null || letter == null) {
             problem = String.valueOf(parsed.problem());
+        } else if (LetterHeaders.deadLetterField(record.headers(), LetterHeaders.FOREIGN) != null) {
+            problem = "the record in " + origin.topic() + " was no input. The message of the letter names the cause";
         } else if (settings.knowsInputs() && !settings.isInput(origin.topic())) {
             problem = origin.topic().equals(settings.retryTopic())
                             || origin.topic().equals(settings.replayTopic())

@@ -44,22 +44,29 @@ public final class LaneOperations {
 
     private PartitionStatus status(StatusView core, PartitionQueue queue) {
         long position = core.progress(queue).offset();
-        Optional<PartitionStatus.Wait> wait = core.oldest(queue).isPresent()
-                ? core.blocker(queue, lane.now())
-                        .map(blocker -> new PartitionStatus.Wait(
-                                position, blocker.reason(), instant(blocker.since()), blocker.failure(), null))
-                : ends.transactionAt(queue.partition, position)
+        Optional<PartitionStatus.Wait> wait = core.blocker(queue, lane.now())
+                .map(blocker -> new PartitionStatus.Wait(
+                        position, blocker.reason(), instant(blocker.since()), blocker.failure(), null))
+                .or(() -> core.hold(queue)
+                        .map(hold -> new PartitionStatus.Wait(
+                                position, hold.reason(), instant(hold.since()), hold.detail(), null)))
+                .or(() -> ends.transactionAt(queue.partition, position)
+                        .filter(open -> core.oldest(queue).isEmpty())
                         .map(open -> new PartitionStatus.Wait(
                                 position,
                                 WaitReason.OPEN_TRANSACTION,
                                 instant(open.since()),
                                 "",
-                                open.transactionalId()));
+                                open.transactionalId())));
         return new PartitionStatus(queue.partition, position, ends.lag(queue.partition, position), wait.orElse(null));
     }
 
     private Instant instant(long time) {
         return Instant.ofEpochMilli(lane.clock.epochMillis() - TimeUnit.NANOSECONDS.toMillis(lane.now() - time));
+    }
+
+    public void setPaused(String topic, boolean paused) {
+        shared.tell(core -> core.setPaused(topic, paused, lane.now()));
     }
 
     public DeadLetterResult deadLetter(TopicPartition partition, long offset) throws InterruptedException {
@@ -69,17 +76,36 @@ public final class LaneOperations {
         if (owned.isEmpty()) {
             return DeadLetterResult.NOT_ASSIGNED;
         }
+        long end = lane.now() + LONGEST_WAIT.toNanos();
+        if (shared.decide(core -> core.releaseAsDeadLetter(owned.get(), offset))) {
+            return awaitReleased(owned.get(), end);
+        }
         BufferedRecord record = shared.ask(core -> core.oldest(owned.get())).orElse(null);
         if (record == null || record.input.offset() != offset) {
             return DeadLetterResult.NOT_BLOCKING;
         }
-        long end = lane.now() + LONGEST_WAIT.toNanos();
         if (!runsAlone(record, end)) {
             return DeadLetterResult.NOT_BLOCKING;
         }
         if (!shared.decide(core -> core.requestDeadLetter(record)) && !isDeadLetter(record)) {
             return shared.isLeaving(record.queue) ? DeadLetterResult.NOT_ASSIGNED : DeadLetterResult.ALREADY_PROCESSED;
         }
+        return awaitCommit(record, end);
+    }
+
+    /** The lane must first read the record again. */
+    private DeadLetterResult awaitReleased(PartitionQueue queue, long end) throws InterruptedException {
+        while (lane.now() < end && !shared.isLeaving(queue)) {
+            Optional<BufferedRecord> record = shared.ask(core -> core.released(queue));
+            if (record.isPresent()) {
+                return awaitCommit(record.get(), end);
+            }
+            shared.awaitChange(CHECK_INTERVAL);
+        }
+        return DeadLetterResult.PENDING;
+    }
+
+    private DeadLetterResult awaitCommit(BufferedRecord record, long end) throws InterruptedException {
         while (lane.now() < end
                 && !shared.ask(core -> core.isCommitted(record) || core.isLost(record.queue) || core.isClosed())) {
             if (!shared.ask(core -> core.hasOutputs(record))) {

@@ -205,6 +205,11 @@ public final class OutputTopics implements AutoCloseable {
         }
     }
 
+    /** {@return whether a broker says that any topic does not exist} Throws any other failure. */
+    public boolean isDeleted(String topic) {
+        return !cluster.exists(topic);
+    }
+
     private List<PartitionInfo> partitions(String topic) {
         // The first call of partitionsFor waits for max.block.ms, because the brokers may create the topic. Later calls
         // first ask the admin client, which answers immediately.

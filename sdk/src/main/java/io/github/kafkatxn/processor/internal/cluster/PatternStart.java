@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
@@ -83,7 +84,7 @@ final class PatternStart {
             return;
         }
         if (!topics.isEmpty()) {
-            commitStartOffsets(lane, topics);
+            commitStartOffsets(lane, withoutForbidden(lane, topics));
         } else if (lane.settings.inputs.subscription().isEmpty()) {
             LOG.warn(
                     "{}: the group has no topic for which it could commit an offset. Until it has one, each start is"
@@ -92,6 +93,18 @@ final class PatternStart {
                     lane,
                     lane.settings.offsetReset.policy);
         }
+    }
+
+    /**
+     * The brokers refuse the offsets of a topic that the principal may not read. The lanes hold it, and later read it
+     * like a new one. If nothing is readable, the refusal stops the processor.
+     */
+    private Set<String> withoutForbidden(LaneContext lane, Set<String> topics) {
+        Set<String> readable =
+                ReadPermissions.readableInputs(lane.settings.inputs, cluster).get();
+        return readable.isEmpty()
+                ? topics
+                : topics.stream().filter(readable::contains).collect(Collectors.toSet());
     }
 
     /** Asks for the members first. A member that leaves between the two requests has left its offsets. */
@@ -103,6 +116,9 @@ final class PatternStart {
     }
 
     private void commitStartOffsets(LaneContext lane, Set<String> topics) {
+        if (topics.isEmpty()) {
+            return;
+        }
         List<TopicPartition> partitions = new ArrayList<>();
         Map<String, Uuid> ids = new HashMap<>();
         cluster.admin()

@@ -22,7 +22,7 @@ public record Blocker(BufferedRecord record, WaitReason reason, long since, Stri
             boolean paused,
             long now) {
         BufferedRecord record = queue.oldest();
-        if (record == null) {
+        if (record == null || queue.state.denial != null) {
             return Optional.empty();
         }
         WaitReason reason;

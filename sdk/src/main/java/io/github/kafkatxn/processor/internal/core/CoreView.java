@@ -33,6 +33,11 @@ public abstract class CoreView {
         return core.paused;
     }
 
+    /** {@return whether a pause of the lane, or a hold of the topic, keeps further transforms from starting} */
+    public boolean isPaused(PartitionQueue queue) {
+        return core.paused || !queue.state.startsTransforms();
+    }
+
     public boolean isClosed() {
         return core.phase == Phase.CLOSED;
     }

@@ -16,6 +16,12 @@ public final class InputView extends CoreView {
 
     public void assigned(PartitionQueue queue) {
         core.partitions.add(queue);
+        core.reading.assigned(queue);
+    }
+
+    /** {@return which partitions of a consumer group the lane may read} */
+    public Reading reading() {
+        return core.reading;
     }
 
     /** The group has no valid offset, so the lane begins to read here. It commits the offset even without a record. */
@@ -42,6 +48,7 @@ public final class InputView extends CoreView {
             core.changes++;
         } else {
             queue.backlog.polled(records.get(0));
+            core.reading.polled(records.get(0));
             core.scheduler.schedule(queue);
         }
     }
@@ -121,7 +128,7 @@ public final class InputView extends CoreView {
     /** Starts no more transforms for these partitions, and commits their outputs without delay. */
     public void leave(Collection<PartitionQueue> queues) {
         queues.stream().filter(queue -> !isLost(queue)).forEach(queue -> queue.ownership = Ownership.LEAVING);
-        core.scheduler.retainOwned();
+        core.scheduler.retainActive();
         core.retries.retainOwned();
         core.outages.retainOwned();
         core.guard.retainOwned();
@@ -156,13 +163,13 @@ public final class InputView extends CoreView {
 
     /** The ledger shows that no claim has committed the records of these queues. */
     public void settled(Collection<PartitionQueue> queues) {
-        queues.forEach(queue -> queue.awaitsLedger = false);
+        queues.forEach(queue -> queue.withheld = false);
         core.changes++;
     }
 
-    /** {@return whether the lane still owns all partitions} Ask before each request with the offsets. */
-    public boolean mayCommit(TransactionContents transaction) {
-        return transaction.offsets.keySet().stream().noneMatch(this::isLost);
+    /** {@return whether the lane still owns all partitions} Ask before each request with their offsets. */
+    public boolean mayCommit(Collection<PartitionQueue> queues) {
+        return queues.stream().noneMatch(this::isLost);
     }
 
     /**

@@ -24,6 +24,7 @@ public final class LaneCore {
     final AcquisitionSize acquisitions;
     final AcquisitionRoom room;
     final SurplusRecords surplus;
+    final Reading reading = new Reading(this);
     Phase phase = Phase.RUNNING;
     boolean paused;
     long changes;

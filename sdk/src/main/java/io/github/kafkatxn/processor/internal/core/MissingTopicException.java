@@ -3,7 +3,10 @@ package io.github.kafkatxn.processor.internal.core;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** An output topic does not exist. The record waits at most one minute for it, then the processor stops. */
+/**
+ * An output topic does not exist. The record waits at most one minute for it, then the processor stops. If its input
+ * topic was deleted too, the record becomes a dead letter instead.
+ */
 public final class MissingTopicException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -11,10 +14,22 @@ public final class MissingTopicException extends RuntimeException {
     private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
 
     final String topic;
+    final boolean lacksInput;
 
     public MissingTopicException(String topic, @Nullable Throwable cause) {
         super("The output topic " + topic + " does not exist. Create it, or correct the name", cause);
         this.topic = topic;
+        this.lacksInput = false;
+    }
+
+    /** The record is a retry or a replay, and its input topic was deleted too. */
+    public MissingTopicException(MissingTopicException output, String inputTopic) {
+        super(
+                "Neither the output topic " + output.topic + " nor the input topic " + inputTopic
+                        + " of this record exists. To process it, create the output topic again",
+                output.getCause());
+        this.topic = output.topic;
+        this.lacksInput = true;
     }
 
     /** {@return whether the processor has waited long enough for a topic} */

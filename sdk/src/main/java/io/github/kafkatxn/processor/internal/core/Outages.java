@@ -4,6 +4,7 @@ import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -36,6 +37,10 @@ final class Outages {
     private final Duration giveUpAfter;
     private final RandomGenerator random;
     private final Map<BufferedRecord, Wait> waits = new HashMap<>();
+
+    /** The pairs of a deleted input topic and a deleted output topic, with the time of their last dead letter. */
+    private final Map<List<String>, Long> deletedPairs = new HashMap<>();
+
     private long resumedAt = Times.AT_ONCE;
 
     Outages(Duration giveUpAfter, RandomGenerator random) {
@@ -47,19 +52,11 @@ final class Outages {
     @Nullable
     StopReason failed(BufferedRecord record, Throwable cause, Set<String> existingTopics, long now) {
         Wait wait = waits.computeIfAbsent(record, absent -> new Wait(now));
-        boolean givesUp = waited(wait.since, now).compareTo(giveUpAfter) > 0;
-        if (cause instanceof MissingTopicException missing) {
-            // A record that alternates between two missing topics must not wait forever.
-            String earlier = wait.missingTopic;
-            if (earlier == null || (!earlier.equals(missing.topic) && existingTopics.contains(earlier))) {
-                wait.missingTopic = missing.topic;
-                wait.missingSince = now;
-            }
-            if (givesUp || MissingTopicException.isTooLate(waited(wait.missingSince, now), giveUpAfter)) {
-                return StopReasons.of(Kind.CONFIGURATION, cause.getMessage() + ". Input: " + record + ".");
-            }
+        if (cause instanceof MissingTopicException missing
+                && hasWaitedFor(missing, record, wait, existingTopics, now)) {
+            return StopReasons.of(Kind.CONFIGURATION, cause.getMessage() + ". Input: " + record + ".");
         }
-        if (!givesUp) {
+        if (!givesUp(record, wait, now)) {
             return null;
         }
         return StopReasons.of(
@@ -68,6 +65,44 @@ final class Outages {
                         + StopReasons.withoutPeriod(cause)
                         + ". Repair the other system, then start the processor again",
                 cause);
+    }
+
+    /**
+     * {@return whether a record whose input and output topics are deleted has waited long enough} The next records of
+     * these topics do not wait again, because each of them would block the retries of all other topics.
+     */
+    boolean abandons(BufferedRecord record, MissingTopicException missing, Set<String> existingTopics, long now) {
+        if (!missing.lacksInput) {
+            return false;
+        }
+        deletedPairs.values().removeIf(at -> isTooLate(Duration.ofNanos(now - at)));
+        List<String> pair = List.of(record.original().topic(), missing.topic);
+        Wait wait = waits.get(record);
+        boolean abandons = deletedPairs.containsKey(pair)
+                || (wait != null && hasWaitedFor(missing, record, wait, existingTopics, now));
+        if (abandons) {
+            deletedPairs.put(pair, now);
+        }
+        return abandons;
+    }
+
+    private boolean hasWaitedFor(
+            MissingTopicException missing, BufferedRecord record, Wait wait, Set<String> existingTopics, long now) {
+        // A record that alternates between two missing topics must not wait forever.
+        String earlier = wait.missingTopic;
+        if (earlier == null || (!earlier.equals(missing.topic) && existingTopics.contains(earlier))) {
+            wait.missingTopic = missing.topic;
+            wait.missingSince = now;
+        }
+        return givesUp(record, wait, now) || isTooLate(waited(record, wait.missingSince, now));
+    }
+
+    private boolean givesUp(BufferedRecord record, Wait wait, long now) {
+        return waited(record, wait.since, now).compareTo(giveUpAfter) > 0;
+    }
+
+    private boolean isTooLate(Duration waited) {
+        return MissingTopicException.isTooLate(waited, giveUpAfter);
     }
 
     /** Without jitter, parallel records would return together, and exceed a concurrency limit again. */
@@ -101,7 +136,7 @@ final class Outages {
         return waits.isEmpty();
     }
 
-    private Duration waited(long since, long now) {
-        return Duration.ofNanos(now - Math.max(since, resumedAt));
+    private Duration waited(BufferedRecord record, long since, long now) {
+        return Duration.ofNanos(now - Math.max(since, Math.max(resumedAt, record.queue.state.resumedAt)));
     }
 }

@@ -25,6 +25,7 @@ public final class PartitionQueue {
 
     final PartitionRules rules;
     final Backlog backlog;
+    final ReadState state;
     Ownership ownership = Ownership.OWNED;
     long outputBytes;
 
@@ -42,8 +43,11 @@ public final class PartitionQueue {
 
     String failureOfOldest = "";
 
-    /** Its record has a claim that may be committed, so no further transaction may take it. */
-    boolean awaitsLedger;
+    /**
+     * No further transaction may take its records. In a share group, the record has a claim that may be committed. In a
+     * consumer group, the brokers refuse the offsets.
+     */
+    boolean withheld;
 
     private @Nullable BufferedRecord first;
     private @Nullable BufferedRecord last;
@@ -85,9 +89,11 @@ public final class PartitionQueue {
         this.topicId = topicId;
         this.rules = rules;
         this.backlog = new Backlog(rules);
+        this.state = new ReadState(topicId != null);
     }
 
     void startAt(long offset, long now) {
+        state.found();
         start = new OffsetAndMetadata(offset);
         end = 0;
         append(List.of(), start, now);
@@ -133,7 +139,7 @@ public final class PartitionQueue {
     /** {@return the packing of the next record to send; null if none is ready} */
     @Nullable
     Packing nextPacking() {
-        return unsent != null && unsent.is(RecordState.TRANSFORMED) && !awaitsLedger ? unsent.packing : null;
+        return unsent != null && unsent.is(RecordState.TRANSFORMED) && !withheld ? unsent.packing : null;
     }
 
     /** Takes all records back from transactions that were not committed. */
@@ -169,6 +175,11 @@ public final class PartitionQueue {
                 || value == offsetsInCommit[1];
     }
 
+    /** {@return whether the lane may start transforms for this partition} */
+    boolean isActive() {
+        return ownership == Ownership.OWNED && state.startsTransforms();
+    }
+
     boolean isInCommit() {
         return offsetsInCommit[0] >= 0 || offsetsInCommit[1] >= 0;
     }
@@ -185,6 +196,9 @@ public final class PartitionQueue {
      */
     @Nullable
     OffsetAndMetadata offsetWithoutRecord() {
+        if (state.denial != null) {
+            return null;
+        }
         if (first == null) {
             return position != null && (start != null || position.offset() != committed) ? position : start;
         }
@@ -204,12 +218,15 @@ public final class PartitionQueue {
 
     /** {@return whether the lane would waste work, or have no offset, if it gave up the partition now} */
     boolean mustCommit() {
+        if (state.denial != null) {
+            return first != unsent;
+        }
         return start != null || (first != null && (first != unsent || first.is(RecordState.TRANSFORMED)));
     }
 
     /** {@return whether a rebalance or a transform waits for the next commit} */
     boolean isUrgent() {
-        return (ownership == Ownership.LEAVING && mustCommit()) || (start != null && rules.usesDatabase());
+        return (ownership == Ownership.LEAVING || (start != null && rules.usesDatabase())) && mustCommit();
     }
 
     void offsetCommitted(OffsetAndMetadata offset) {

@@ -62,7 +62,7 @@ final class Scheduler {
     }
 
     void schedule(PartitionQueue queue) {
-        if (!queue.backlog.scheduled && queue.ownership == Ownership.OWNED && queue.backlog.front() != null) {
+        if (!queue.backlog.scheduled && queue.isActive() && queue.backlog.front() != null) {
             queue.backlog.scheduled = true;
             round.add(queue);
         }
@@ -73,9 +73,11 @@ final class Scheduler {
         partitions.forEach(this::schedule);
     }
 
-    void retainOwned() {
-        round.removeIf(queue -> queue.ownership != Ownership.OWNED);
-        held.keySet().removeIf(queue -> queue.ownership != Ownership.OWNED);
+    /** Forgets the partitions that the lane is giving up, or whose topic is held. */
+    void retainActive() {
+        round.forEach(queue -> queue.backlog.scheduled = queue.isActive());
+        round.removeIf(queue -> !queue.isActive());
+        held.keySet().removeIf(queue -> !queue.isActive());
         takenInTurn = 0;
     }
 
@@ -208,7 +210,7 @@ final class Scheduler {
 
     private List<BufferedRecord> takeProbe(long now) {
         for (BufferedRecord due = guard.probe(now); due != null; due = guard.probe(now)) {
-            List<BufferedRecord> records = due.queue.backlog.takeDue(due, memory, witnesses, parallel, 1, now);
+            List<BufferedRecord> records = takeDue(due, 1, now);
             if (!records.isEmpty()) {
                 return records;
             }
@@ -218,12 +220,21 @@ final class Scheduler {
 
     private List<BufferedRecord> takeRetry(int most, long now, boolean onlyUrgent) {
         for (BufferedRecord due = retries.poll(now, onlyUrgent); due != null; due = retries.poll(now, onlyUrgent)) {
-            List<BufferedRecord> records = due.queue.backlog.takeDue(due, memory, witnesses, parallel, most, now);
+            List<BufferedRecord> records = takeDue(due, most, now);
             if (!records.isEmpty()) {
                 return records;
             }
         }
         return List.of();
+    }
+
+    /** A record of a held topic waits in its partition, which joins the round again when the hold ends. */
+    private List<BufferedRecord> takeDue(BufferedRecord due, int most, long now) {
+        if (!due.queue.isActive()) {
+            due.queue.backlog.putBack(due);
+            return List.of();
+        }
+        return due.queue.backlog.takeDue(due, memory, witnesses, parallel, most, now);
     }
 
     private List<BufferedRecord> takeInTurn(int most, long now) {

@@ -14,7 +14,36 @@ public final class StatusView extends CoreView {
     }
 
     public Optional<Blocker> blocker(PartitionQueue queue, long now) {
-        return Blocker.of(queue, core.outages, core.guard, core.scheduler, core.paused, now);
+        return Blocker.of(queue, core.outages, core.guard, core.scheduler, isPaused(queue), now);
+    }
+
+    /** {@return why the lane does not read the partition} A record in memory may block it too. */
+    public Optional<Hold> hold(PartitionQueue queue) {
+        Hold hold = queue.state.hold();
+        // The partition has not yet reached the record that holds it.
+        boolean isAhead = queue.state.startsTransforms() && queue.oldest() != null;
+        return isAhead ? Optional.empty() : Optional.ofNullable(hold);
+    }
+
+    /** Pauses or resumes one topic, whether or not the lane has partitions of it. */
+    public void setPaused(String topic, boolean paused, long now) {
+        if (paused) {
+            core.reading.pause(topic, now);
+        } else {
+            core.reading.resume(topic, now);
+        }
+    }
+
+    /**
+     * An operator asks for the dead letter of a record that is not in memory. Returns whether it is a misplaced record
+     * that holds the partition. The lane then reads it again, and it becomes the {@link #released} one.
+     */
+    public boolean releaseAsDeadLetter(PartitionQueue queue, long offset) {
+        return !isLeaving(queue) && core.reading.releaseAsDeadLetter(queue, offset);
+    }
+
+    public Optional<BufferedRecord> released(PartitionQueue queue) {
+        return Optional.ofNullable(queue.state.released);
     }
 
     public boolean isCommitted(BufferedRecord record) {

@@ -177,7 +177,7 @@ final class Turns {
                 && transaction.last.keySet().stream().noneMatch(queue -> queue.ownership == Ownership.LOST);
         if (mayCommit) {
             requirePreviousEnded(transaction.producer);
-            transaction.last.keySet().forEach(queue -> queue.awaitsLedger = true);
+            transaction.last.keySet().forEach(queue -> queue.withheld = true);
         }
         return mayCommit;
     }

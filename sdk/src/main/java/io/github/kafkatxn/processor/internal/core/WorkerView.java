@@ -82,11 +82,21 @@ public final class WorkerView extends CoreView {
             abandon(task);
             return new Consequence.Unprocessed();
         }
-        Consequence consequence = core.transforms.failed(task, verdict, existingTopics, now);
+        Consequence consequence =
+                core.transforms.failed(task, limited(task, verdict, existingTopics, now), existingTopics, now);
         if (consequence instanceof Consequence.Stops) {
             core.advanceTo(Phase.STOPPING);
         }
         return consequence;
+    }
+
+    /** A retry of deleted topics must neither wait forever nor stop the other topics. */
+    private Verdict limited(Task task, Verdict verdict, Set<String> existingTopics, long now) {
+        return verdict instanceof Verdict.Outage outage
+                        && outage.cause() instanceof MissingTopicException missing
+                        && core.outages.abandons(task.first, missing, existingTopics, now)
+                ? new Verdict.GiveUp(task.history.failedAttempts() + 1, Verdict.GiveUp.Reason.REJECTED, missing)
+                : verdict;
     }
 
     /** Keeps the description of a failure for {@code blocker}. */

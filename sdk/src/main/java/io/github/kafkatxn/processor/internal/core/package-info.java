@@ -7,6 +7,7 @@
  * their methods in order:
  *
  * <ol>
+ *   <li>{@code reading} decides whether the lane may fetch from a partition, and {@code ReadState} has its stages.
  *   <li>{@code polled} adds the record to its {@code PartitionQueue}. {@code MemoryBudget} decides whether the lane
  *       fetches more. A share group uses {@code acquired} instead, and {@code AcquisitionSize} decides how many.
  *   <li>{@code nextTask} gives it to a worker. {@code Scheduler} chooses the partition, and {@code Backlog} the record.

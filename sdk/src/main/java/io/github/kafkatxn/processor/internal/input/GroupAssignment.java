@@ -33,9 +33,6 @@ final class GroupAssignment implements ConsumerRebalanceListener {
 
     final Map<TopicPartition, PartitionQueue> queues = new HashMap<>();
 
-    /** The partitions whose position the lane has set since it created their queues. */
-    final Set<TopicPartition> positioned = new HashSet<>();
-
     private boolean closing;
 
     private final LaneContext lane;
@@ -161,7 +158,6 @@ final class GroupAssignment implements ConsumerRebalanceListener {
     }
 
     private List<PartitionQueue> remove(Collection<TopicPartition> partitions) {
-        partitions.forEach(positioned::remove);
         return partitions.stream().map(queues::remove).filter(Objects::nonNull).toList();
     }
 

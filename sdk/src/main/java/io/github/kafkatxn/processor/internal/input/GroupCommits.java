@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
@@ -37,6 +36,7 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.TransactionAbortableException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +50,7 @@ final class GroupCommits implements InputCommits {
     private final AdminQueries cluster;
     private final RecreatedTopicDetector detector;
     private final FirstStarts firstStarts;
+    private final DeniedTopics denied;
     private final Supplier<Optional<ConsumerGroupMetadata>> member;
 
     GroupCommits(
@@ -58,12 +59,14 @@ final class GroupCommits implements InputCommits {
             AdminQueries cluster,
             RecreatedTopicDetector detector,
             FirstStarts firstStarts,
+            DeniedTopics denied,
             Supplier<Optional<ConsumerGroupMetadata>> member) {
         this.lane = lane;
         this.shared = shared;
         this.cluster = cluster;
         this.detector = detector;
         this.firstStarts = firstStarts;
+        this.denied = denied;
         this.member = member;
     }
 
@@ -74,7 +77,25 @@ final class GroupCommits implements InputCommits {
 
     @Override
     public @Nullable TxnError addToTransaction(Transaction<?, ?> transaction, TransactionContents contents) {
-        return add(transaction, contents.offsets());
+        TxnError error = add(transaction, contents.offsets());
+        if (error == null
+                || error.operation() != Operation.SEND_OFFSETS
+                || !denied.holdAfter(error.cause(), topicsOf(contents))) {
+            return error;
+        }
+        // The next transaction has only the other topics, so this refusal is no reason to stop.
+        return ErrorClassifier.classify(
+                Operation.SEND_OFFSETS,
+                new TransactionAbortableException(
+                        "the transaction has offsets of a topic that the principal may not read"),
+                Condition.USABLE);
+    }
+
+    private static List<String> topicsOf(TransactionContents contents) {
+        return contents.offsets().keySet().stream()
+                .map(queue -> queue.partition.topic())
+                .distinct()
+                .toList();
     }
 
     @Override
@@ -104,7 +125,10 @@ final class GroupCommits implements InputCommits {
         }
         // Read the member first. Otherwise it could be of a generation in which the lane no longer owns the partitions.
         TxnError error = transaction
-                .sendOffsetsWithoutFlush(offsets, () -> member.get().filter(current -> ownsAll(ofQueues.keySet())), ids)
+                .sendOffsetsWithoutFlush(
+                        offsets,
+                        () -> member.get().filter(current -> shared.ask(core -> core.mayCommit(ofQueues.keySet()))),
+                        ids)
                 .error()
                 .orElse(null);
         OffsetsPath path = transaction.offsetsPath().orElse(OffsetsPath.TOPIC_IDS);
@@ -116,10 +140,6 @@ final class GroupCommits implements InputCommits {
             ids.keySet().forEach(detector::suspect);
         }
         return error;
-    }
-
-    private boolean ownsAll(Set<PartitionQueue> queues) {
-        return shared.ask(core -> queues.stream().noneMatch(core::isLost));
     }
 
     /**

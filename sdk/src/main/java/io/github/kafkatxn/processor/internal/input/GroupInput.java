@@ -38,6 +38,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnreleasedInstanceIdException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.utils.Utils;
@@ -68,7 +69,9 @@ public final class GroupInput implements Input {
     private final GroupAssignment assignment;
     private final GroupPositions positions;
     private final RetryPartitions retries;
-    private final FormerOwnTopics formerOwn;
+    private final MatchedRecords matches;
+    private final DeniedTopics denied;
+    private final HoldReports holds;
     private final GroupCommits commits;
 
     private final FencingCounter fencings;
@@ -102,12 +105,14 @@ public final class GroupInput implements Input {
         this.assignment = new GroupAssignment(lane, shared, cluster, detector, member, idlePositions, workers);
         FirstStarts firstStarts = new FirstStarts(lane.settings, cluster);
         this.positions = new GroupPositions(lane, shared, cluster, detector, member, assignment, firstStarts);
-        this.formerOwn = new FormerOwnTopics(lane, shared);
+        this.matches = new MatchedRecords(lane, shared);
+        this.denied = new DeniedTopics(lane, shared, cluster);
+        this.holds = new HoldReports(lane);
         this.retries = new RetryPartitions(
                 lane, shared, new FormerGroupQueries(lane.settings.retryOwnership, cluster, lane.clock));
         this.limit = new PollLimit(lane.settings);
         this.disconnects = new Disconnects(onDisconnect);
-        this.commits = new GroupCommits(lane, shared, cluster, detector, firstStarts, member::metadata);
+        this.commits = new GroupCommits(lane, shared, cluster, detector, firstStarts, denied, member::metadata);
         cluster.sweep().onForget(topic -> shared.tell(core -> core.forgetTopic(topic)));
         this.fencings = new FencingCounter(lane.number);
         this.lag = new GroupLag(lane, shared, cluster, detector, ends);
@@ -154,6 +159,8 @@ public final class GroupInput implements Input {
     private Duration prepare() throws InterruptedException {
         try {
             retries.update();
+            denied.update();
+            holds.report(shared.ask(core -> core.reading().heldPartitions()));
             boolean searching = positions.update();
             return pauseFullPartitions() ? Duration.ZERO : searching ? SHORT_POLL : POLL;
         } catch (IllegalStateException e) {
@@ -183,9 +190,15 @@ public final class GroupInput implements Input {
                 lag.noteBacklog(member.consumer(), assignment.queues, polled);
             }
             idlePositions.check(
-                    member.consumer(), assignment.queues.values().stream().filter(positions::isReadable));
+                    member.consumer(),
+                    assignment.queues.values().stream()
+                            .filter(queue -> shared.ask(core -> core.reading().hasPosition(queue))));
         } catch (InvalidOffsetException e) {
             positions.resetPositions(e);
+        } catch (TopicAuthorizationException e) {
+            if (!denied.holdAfter(e, List.of())) {
+                throw e;
+            }
         }
     }
 
@@ -193,11 +206,12 @@ public final class GroupInput implements Input {
         Map<TopicPartition, OffsetAndMetadata> next = polled.nextOffsets();
         Set<TopicPartition> partitions = new LinkedHashSet<>(polled.partitions());
         partitions.addAll(next.keySet());
+        Set<PartitionQueue> withoutPosition = shared.ask(core -> core.reading().withoutPosition());
         for (TopicPartition partition : partitions) {
             PartitionQueue queue = assignment.queues.get(partition);
             // The poll that assigns a partition can return records before the lane has paused it. Without the topic id
             // their offsets may belong to a deleted topic, so the lane reads them again.
-            if (queue != null && positions.isReadable(queue)) {
+            if (queue != null && !withoutPosition.contains(queue)) {
                 add(queue, polled.records(partition), next.get(partition));
             }
         }
@@ -209,11 +223,13 @@ public final class GroupInput implements Input {
         List<ConsumerRecord<byte[], byte[]>> complete = limit.complete(polled);
         List<BufferedRecord> records = new ArrayList<>(complete.size());
         int read;
-        if (step == null) {
-            read = formerOwn.countInputs(queue, complete);
-            complete.subList(0, read).forEach(record -> records.add(new BufferedRecord(queue, record)));
-        } else {
+        if (step != null) {
             read = retries.admit(queue, step, complete, records);
+        } else if (lane.settings.inputs.isMatched(queue.partition.topic())) {
+            read = matches.admit(queue, complete, records);
+        } else {
+            read = complete.size();
+            complete.forEach(record -> records.add(new BufferedRecord(queue, record)));
         }
         OffsetAndMetadata position = read < polled.size() ? positions.rewind(queue, polled.get(read)) : next;
         shared.tell(core -> core.polled(queue, records, position, lane.now()));
@@ -229,12 +245,10 @@ public final class GroupInput implements Input {
                 lane.now() + POLL.toNanos(),
                 core -> count == 0 || core.fullPartitions(lane.now()).size() < count);
         Set<PartitionQueue> fullQueues = shared.ask(core -> core.fullPartitions(lane.now()));
+        Set<PartitionQueue> unreadable = shared.ask(core -> core.reading().withoutFetches());
         Set<TopicPartition> full = new HashSet<>();
         assignment.queues.forEach((partition, queue) -> {
-            if (!positions.isReadable(queue)
-                    || retries.isHeld(queue)
-                    || formerOwn.isHeld(queue)
-                    || fullQueues.contains(queue)) {
+            if (unreadable.contains(queue) || fullQueues.contains(queue)) {
                 full.add(partition);
             }
         });
@@ -338,6 +352,7 @@ public final class GroupInput implements Input {
     @Override
     public void close(Duration timeout) {
         assignment.beginClose();
+        holds.report(Map.of());
         member.consumer().close(CloseOptions.timeout(timeout));
     }
 }

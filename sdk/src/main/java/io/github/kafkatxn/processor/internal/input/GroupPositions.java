@@ -8,7 +8,6 @@ import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -38,11 +37,6 @@ final class GroupPositions {
 
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
-    /** Topics whose id no broker has confirmed at the last check. */
-    private final Set<String> undescribed = new HashSet<>();
-
-    /** The partitions that the consumer must read again, with the offset of their first discarded record. */
-    private final Map<PartitionQueue, OffsetAndMetadata> rewinds = new HashMap<>();
 
     private long nextCheck;
     private final StartOffsets startOffsets;
@@ -79,24 +73,18 @@ final class GroupPositions {
         return startOffsets.isSearching();
     }
 
-    boolean isReadable(PartitionQueue queue) {
-        return queue.topicId != null && !startOffsets.isSearching(queue) && !rewinds.containsKey(queue);
-    }
-
     /** Makes the consumer return this record again. Returns the new position. */
     OffsetAndMetadata rewind(PartitionQueue queue, ConsumerRecord<?, ?> record) {
         OffsetAndMetadata position = new OffsetAndMetadata(record.offset(), record.leaderEpoch(), "");
-        rewinds.put(queue, position);
+        shared.tell(core -> core.reading().rewind(queue, position));
         return position;
     }
 
     /** A partition stays unreadable until its seek has succeeded. Otherwise the lane would skip records. */
     private void seekBack() {
-        rewinds.entrySet().removeIf(rewind -> {
-            if (!shared.isLost(rewind.getKey())) {
-                member.consumer().seek(rewind.getKey().partition, rewind.getValue());
-            }
-            return true;
+        shared.ask(core -> core.reading().rewinds()).forEach((queue, position) -> {
+            member.consumer().seek(queue.partition, position);
+            shared.tell(core -> core.reading().rewound(queue));
         });
     }
 
@@ -108,17 +96,13 @@ final class GroupPositions {
         Set<String> topics = detector.takeSuspects();
         long start = lane.now();
         if (start - nextCheck >= 0) {
-            topics.addAll(undescribed);
-            assignment.queues.values().stream()
-                    .filter(queue -> queue.topicId == null)
-                    .forEach(queue -> topics.add(queue.partition.topic()));
+            topics.addAll(shared.ask(core -> core.reading().topicsToDescribe()));
         }
         if (topics.isEmpty()) {
             return;
         }
         Map<String, Optional<Uuid>> ids = detector.ids(topics, CALL_TIMEOUT);
-        undescribed.addAll(topics);
-        undescribed.removeAll(ids.keySet());
+        shared.tell(core -> core.reading().described(topics, ids.keySet()));
         try {
             restart(assignment.withOtherTopicId(assignment.queues.values(), ids), ids);
         } catch (TimeoutException e) {
@@ -153,10 +137,11 @@ final class GroupPositions {
                 member.consumer().seek(partition, offset != null ? offset : new OffsetAndMetadata(0));
                 assignment.drop(List.of(partition));
                 assignment.addPartitions(List.of(partition), ids);
-                assignment.positioned.add(partition);
+                PartitionQueue queue = Objects.requireNonNull(assignment.queues.get(partition));
+                shared.tell(core -> core.reading().positioned(queue));
                 if (offset == null) {
                     startOffsets.search(
-                            Objects.requireNonNull(assignment.queues.get(partition)),
+                            queue,
                             reasonWithoutOffset(partition, id.get()),
                             shared.progress(old).offset());
                 }
@@ -187,14 +172,15 @@ final class GroupPositions {
             PartitionQueue queue = assignment.queues.get(partition);
             Long from = before.get(partition);
             // The consumer can report a missing offset again after the lane has set the position.
-            if (queue == null || (from == null && assignment.positioned.contains(partition))) {
+            if (queue == null
+                    || (from == null && shared.ask(core -> core.reading().wasPositioned(queue)))) {
                 continue;
             }
             // Without any position, each poll would fail. The partition stays paused until its start is known.
             member.consumer().seek(partition, 0);
-            assignment.positioned.add(partition);
+            shared.tell(core -> core.reading().positioned(queue));
             Uuid id = queue.topicId;
-            if (id == null || !isReadable(queue)) {
+            if (id == null || !shared.ask(core -> core.reading().hasPosition(queue))) {
                 continue;
             }
             OffsetAndMetadata divergence = diverged.get(partition);

@@ -1,7 +1,9 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.processor.WaitReason;
 import io.github.kafkatxn.processor.internal.cluster.FormerGroupQueries;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.Hold;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.rules.RetryOwnership;
 import io.github.kafkatxn.processor.internal.rules.RetryOwnership.Ask;
@@ -44,9 +46,9 @@ final class RetryPartitions {
         final Set<String> named = new HashSet<>();
         FormerGroups former = FormerGroups.UNKNOWN;
 
-        /** Null unless the partition is held. */
+        /** The question about the record at which the partition is held, or null. */
         @Nullable
-        Ask held;
+        Ask question;
 
         @Nullable
         CompletableFuture<FormerGroups> pending;
@@ -86,7 +88,12 @@ final class RetryPartitions {
             if (decision instanceof Ask ask) {
                 Inherited partition = inherited.computeIfAbsent(queue, key -> new Inherited());
                 partition.named.add(ask.retry().group());
-                partition.held = ask;
+                partition.question = ask;
+                Hold hold = new Hold(
+                        WaitReason.FORMER_GROUP,
+                        lane.now(),
+                        "The former group " + ask.retry().group() + " may process this record");
+                shared.tell(core -> core.reading().holdAtRecord(queue, hold));
                 break;
             }
             decided++;
@@ -124,11 +131,6 @@ final class RetryPartitions {
         }
     }
 
-    boolean isHeld(PartitionQueue queue) {
-        Inherited partition = inherited.get(queue);
-        return partition != null && partition.held != null;
-    }
-
     /** Asks about the former groups of each held partition, and releases it when a report decides its record. */
     void update() {
         if (inherited.isEmpty()) {
@@ -136,7 +138,7 @@ final class RetryPartitions {
         }
         inherited.keySet().removeIf(shared::isLost);
         inherited.forEach((queue, partition) -> {
-            Ask held = partition.held;
+            Ask held = partition.question;
             CompletableFuture<FormerGroups> pending = partition.pending;
             if (held != null && pending == null && lane.now() >= partition.nextRequest) {
                 partition.pending = queries.report(queue.partition, Set.copyOf(partition.named));
@@ -145,7 +147,10 @@ final class RetryPartitions {
                 partition.nextRequest = lane.now() + INTERVAL.toNanos();
                 try {
                     partition.former = pending.join().after(partition.former);
-                    partition.held = decideAgain(queue, held, partition.former);
+                    partition.question = decideAgain(queue, held, partition.former);
+                    if (partition.question == null) {
+                        shared.tell(core -> core.reading().release(queue));
+                    }
                 } catch (CompletionException e) {
                     failed(queue, held, e.getCause() == null ? e : e.getCause());
                 }

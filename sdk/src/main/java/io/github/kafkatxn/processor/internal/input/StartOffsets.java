@@ -71,11 +71,13 @@ final class StartOffsets {
 
     /** Adds a partition. The next call of {@link #poll} sends the request. */
     void search(PartitionQueue queue, Reason reason, long before) {
+        shared.tell(core -> core.reading().search(queue));
         searches.put(queue, new Search(reason, before, null));
     }
 
     /** Adds a partition whose log was truncated to a known offset. */
     void truncated(PartitionQueue queue, long before, long offset) {
+        shared.tell(core -> core.reading().search(queue));
         searches.put(
                 queue,
                 new Search(Reason.OUT_OF_RANGE, before, CompletableFuture.completedFuture(new Start(offset, offset))));
@@ -83,10 +85,6 @@ final class StartOffsets {
 
     boolean isSearching() {
         return !searches.isEmpty();
-    }
-
-    boolean isSearching(PartitionQueue queue) {
-        return searches.containsKey(queue);
     }
 
     /**
@@ -113,7 +111,7 @@ final class StartOffsets {
                 }
             } catch (CompletionException e) {
                 failures.put(queue, e.getCause());
-                search(queue, search.reason, search.before);
+                searches.put(queue, new Search(search.reason, search.before, null));
             }
         });
         failures.values().stream().findAny().ifPresent(cause -> failed(failures.keySet(), cause));

@@ -135,7 +135,7 @@ public final class RetryOwnership {
     }
 
     /** Any producer can have written the name, and it goes into the log. */
-    private static String printable(String name) {
+    public static String printable(String name) {
         return name.substring(0, Math.min(name.length(), LONGEST_NAME)).replaceAll("\\p{Cc}", "?");
     }
 }

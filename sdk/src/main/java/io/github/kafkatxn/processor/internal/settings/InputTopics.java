@@ -123,6 +123,11 @@ public final class InputTopics {
         return named.containsKey(topic) || isMatched(topic);
     }
 
+    /** {@return whether a pattern with {@code skipMovedRecords} gets this topic} */
+    public boolean skipsMovedRecords(String topic) {
+        return isMatched(topic) && route(topic).topic().skipsMovedRecords();
+    }
+
     /** {@return whether this is an input topic with a database transform} */
     boolean usesDatabase(String topic) {
         return contains(topic) && route(topic).usesDatabase();

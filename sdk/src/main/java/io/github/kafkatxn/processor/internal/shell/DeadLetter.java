@@ -89,6 +89,10 @@ public final class DeadLetter {
                 RecordData.copy(input.headers()));
         Map<String, String> reasons = new LinkedHashMap<>();
         reasons.put("topic", input.topic());
+        if (record.origin != null && settings.retrySteps.source(record.input.topic()) == null) {
+            // The topic is an input, so only this header keeps a replay from passing the record to its transform.
+            reasons.put(LetterHeaders.FOREIGN, "true");
+        }
         reasons.put("partition", Integer.toString(input.partition()));
         reasons.put("offset", Long.toString(input.offset()));
         reasons.put("timestamp", Long.toString(input.timestamp()));

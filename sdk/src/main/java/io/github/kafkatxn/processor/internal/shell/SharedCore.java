@@ -160,7 +160,7 @@ public final class SharedCore {
         }
 
         public boolean mayCommit(TransactionContents transaction) {
-            return ask(core -> core.mayCommit(transaction));
+            return ask(core -> core.mayCommit(transaction.offsets().keySet()));
         }
     }
 

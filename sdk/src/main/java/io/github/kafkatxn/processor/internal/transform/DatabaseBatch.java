@@ -302,6 +302,6 @@ final class DatabaseBatch<K, V> {
     }
 
     private boolean mustWait() {
-        return shared.ask(core -> core.isLeaving(first.queue) || core.isPaused());
+        return shared.ask(core -> core.isLeaving(first.queue) || core.isPaused(first.queue));
     }
 }

@@ -12,6 +12,7 @@ import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.MovedRecord;
 import io.github.kafkatxn.processor.internal.shell.RetryRecords;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
 import java.time.Duration;
@@ -170,7 +171,8 @@ final class DatabasePartition {
                     offset,
                     Timeouts.forQueries(lane.settings.producer.properties()),
                     () -> shared.isLeaving(queue),
-                    other -> !RetryRecords.isOfFormerGroup(lane.settings, other)));
+                    other -> !RetryRecords.isOfFormerGroup(lane.settings, other)
+                            && !MovedRecord.isSkipped(lane.settings, other)));
             searched = new SearchedRange(position, offset, found);
         } catch (CancellationException e) {
             // The next owner of the partition repeats the search.
@@ -178,8 +180,8 @@ final class DatabasePartition {
     }
 
     /**
-     * Checks that the database has applied all records before this one. Markers, aborted records and the retries of
-     * former groups do not count.
+     * Checks that the database has applied all records before this one. Markers, aborted records and the records that
+     * the lane skips do not count.
      */
     void requireNoGap(DatabaseTransaction<?, ?> transaction, long position, BufferedRecord record) {
         long offset = record.input.offset();

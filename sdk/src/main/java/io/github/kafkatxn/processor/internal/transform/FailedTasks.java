@@ -1,9 +1,12 @@
 package io.github.kafkatxn.processor.internal.transform;
 
 import io.github.kafkatxn.internal.failure.Causes;
+import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.TransformTimeoutException;
+import io.github.kafkatxn.processor.internal.cluster.OutputTopics;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.Consequence;
+import io.github.kafkatxn.processor.internal.core.MissingTopicException;
 import io.github.kafkatxn.processor.internal.core.Result;
 import io.github.kafkatxn.processor.internal.core.Task;
 import io.github.kafkatxn.processor.internal.core.Verdict;
@@ -17,7 +20,7 @@ import io.github.kafkatxn.processor.internal.shell.SharedCore;
 import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import io.github.kafkatxn.tracing.internal.ContextHeaders;
 import java.util.List;
-import java.util.Set;
+import org.apache.kafka.common.KafkaException;
 import org.slf4j.Logger;
 
 /**
@@ -39,19 +42,19 @@ final class FailedTasks {
     private final SharedCore.ForWorkers shared;
     private final WaitReporter waits;
     private final BatchLog batchLog;
-    private final Set<String> existingTopics;
+    private final OutputTopics topics;
 
     FailedTasks(
             LaneContext lane,
             SharedCore.ForWorkers shared,
             WaitReporter waits,
             BatchLog batchLog,
-            Set<String> existingTopics) {
+            OutputTopics topics) {
         this.lane = lane;
         this.shared = shared;
         this.waits = waits;
         this.batchLog = batchLog;
-        this.existingTopics = existingTopics;
+        this.topics = topics;
         this.records = new FailedRecords(lane, shared);
         this.rules = ApplicationRules.of(lane);
     }
@@ -67,7 +70,7 @@ final class FailedTasks {
         LogContext.set(record);
         Throwable thrown = WrappedThrowable.unwrap(failure);
 
-        Verdict verdict = rules.judge(record, task.history, thrown, unreadable);
+        Verdict verdict = withInputTopic(record, rules.judge(record, task.history, thrown, unreadable));
         // The listeners learn about a retry before another worker can start it.
         if (verdict instanceof Verdict.TryAgain && !shared.ask(WorkerView::isStopping)) {
             logRetry(record, task.history.failedAttempts() + 1, thrown);
@@ -77,7 +80,7 @@ final class FailedTasks {
         String description = Causes.withRoot(thrown.toString(), thrown);
         Consequence consequence = shared.decide(core -> {
             core.describeFailure(record, description);
-            return core.failed(task, verdict, existingTopics, lane.now());
+            return core.failed(task, verdict, topics.existing(), lane.now());
         });
         if (consequence instanceof Consequence.Unprocessed) {
             LOG.info("{}: {} has failed during the stop, and stays unprocessed: {}", lane, record, description);
@@ -92,6 +95,22 @@ final class FailedTasks {
         }
         if (consequence instanceof Consequence.Stops stops) {
             lane.stop(stops.reason());
+        }
+    }
+
+    /** If the output topic of a retry is missing, asks whether the topic of a pattern was deleted together with it. */
+    private Verdict withInputTopic(BufferedRecord record, Verdict verdict) {
+        String input = record.original().topic();
+        if (!(verdict instanceof Verdict.Outage outage && outage.cause() instanceof MissingTopicException missing)
+                || record.origin == null
+                || !lane.settings.inputs.isMatched(input)) {
+            return verdict;
+        }
+        try {
+            return topics.isDeleted(input) ? new Verdict.Outage(new MissingTopicException(missing, input)) : verdict;
+        } catch (KafkaException e) {
+            // Without the answer, the processor could stop although the record only needs a dead letter.
+            return new Verdict.Outage(new OutageException(String.valueOf(missing.getMessage()), e));
         }
     }
 

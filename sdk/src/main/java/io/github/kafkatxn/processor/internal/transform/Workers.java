@@ -55,7 +55,7 @@ public final class Workers {
         this.databases = databases;
         this.watchdog = new Watchdog(lane);
         this.waits = new WaitReporter(lane, shared);
-        this.failures = new FailedTasks(lane, shared, waits, batchLog, outputTopics.existing());
+        this.failures = new FailedTasks(lane, shared, waits, batchLog, outputTopics);
     }
 
     /** {@return a new worker, which needs a thread} */

@@ -44,12 +44,12 @@ class TransactionsTest extends CoreFixture {
         poll(queue, 1);
         transformAll();
         TransactionContents transaction = handOver();
-        assertThat(core.input().mayCommit(transaction)).isTrue();
+        assertThat(core.input().mayCommit(transaction.offsets().keySet())).isTrue();
 
         core.input().remove(List.of(queue));
         core.input().leave(List.of(queue));
 
-        assertThat(core.input().mayCommit(transaction)).isFalse();
+        assertThat(core.input().mayCommit(transaction.offsets().keySet())).isFalse();
     }
 
     @Test

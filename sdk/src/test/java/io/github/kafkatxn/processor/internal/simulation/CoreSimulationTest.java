@@ -6,6 +6,7 @@ import io.github.kafkatxn.processor.TransformOrder;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -57,6 +58,23 @@ class CoreSimulationTest {
             assertThat(summary.committedRecords()).isGreaterThanOrEqualTo(OrdinaryDay.RECORDS);
         }
         System.out.printf("%s, seeds %d to %d: %d steps of ordinary days%n", shape, SEED, seed - 1, steps);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aHealthyTopicMakesProgressWhateverFailsInAnotherOne(FailingNeighbour.Failure failure) {
+        List<World.Shape> shapes =
+                shapes().stream().filter(shape -> !shape.shareGroup()).toList();
+        long steps = 0;
+        long seed = SEED;
+        for (; steps < STEPS / 20; seed++) {
+            for (World.Shape shape : shapes) {
+                LaneSimulation.Summary summary = LaneSimulation.failingNeighbour(shape, failure, seed);
+                steps += summary.steps();
+                assertThat(summary.committedRecords()).isGreaterThanOrEqualTo(FailingNeighbour.RECORDS);
+            }
+        }
+        System.out.printf("%s, seeds %d to %d: %d steps%n", failure, SEED, seed - 1, steps);
     }
 
     @ParameterizedTest

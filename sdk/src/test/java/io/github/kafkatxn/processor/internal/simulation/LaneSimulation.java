@@ -30,7 +30,7 @@ final class LaneSimulation {
     private boolean commitsOften;
 
     /** Null in a run with faults. */
-    private OrdinaryDay day;
+    private Day day;
 
     LaneSimulation(World.Shape shape, long seed) {
         this(new World(shape, seed, 1, 3, 10, Integer.MAX_VALUE), seed, 1, 3, 3, 7);
@@ -50,6 +50,23 @@ final class LaneSimulation {
         return simulation.reportingFailures(simulation::runOrdinaryDay);
     }
 
+    /** Runs a {@link FailingNeighbour} with the limit of the README. */
+    static Summary failingNeighbour(World.Shape shape, FailingNeighbour.Failure failure, long seed) {
+        LaneSimulation simulation = new LaneSimulation(new World(shape, seed, 10), seed, 1, 3, 3);
+        return simulation.reportingFailures(() -> simulation.runFailingNeighbour(failure));
+    }
+
+    private void runFailingNeighbour(FailingNeighbour.Failure failure) {
+        world.hasFaults = false;
+        FailingNeighbour neighbour = new FailingNeighbour(world, broker, failure);
+        day = neighbour;
+        start();
+        while (!neighbour.hasEnded()) {
+            Promise.INDEPENDENT_TOPICS.check(steps < STEPS_TO_FINISH, "the healthy topic has not finished", failure);
+            step();
+        }
+    }
+
     Summary run() {
         return reportingFailures(this::runWithFaults);
     }
@@ -64,7 +81,11 @@ final class LaneSimulation {
         }
         world.hasFaults = false;
         world.throttle.set(Double.POSITIVE_INFINITY, world.now);
-        lanes.forEach(lane -> lane.setPaused(false));
+        world.forbidden.clear();
+        for (SimulatedLane lane : lanes) {
+            lane.setPaused(false);
+            lane.ledger.holds.resumeAll();
+        }
         finish();
     }
 
@@ -126,7 +147,7 @@ final class LaneSimulation {
         }
         add(cluster.coordinator()::writeMarkers, day != null || world.fault(40) ? 3 : 20);
         add(cluster.coordinator()::deliverLateRequest, day == null ? world.oneOf(1, 5) : 0);
-        add(day == null ? this::passTime : () -> day.passTime(lanes.get(0).core, isBusy()), world.oneOf(3, 10));
+        add(day == null ? this::passTime : () -> day.passTime(lanes.get(0), isBusy()), world.oneOf(3, 10));
         if (world.hasFaults) {
             add(() -> broker.produce(commitsOften ? 2 : 40), commitsOften ? 8 : world.oneOf(1, 4));
             add(broker::replay, 1);
@@ -141,7 +162,8 @@ final class LaneSimulation {
         return ledger.runningTasks > 0
                 || (!world.shape.shareGroup()
                         && (ledger.owned.size() < broker.logs.size()
-                                || ledger.owned.stream().anyMatch(each -> each.position < each.log.end)));
+                                || ledger.owned.stream()
+                                        .anyMatch(each -> each.position < each.log.end && day.needsPolls(each.log))));
     }
 
     private void add(Runnable step, int weight) {
@@ -186,6 +208,8 @@ final class LaneSimulation {
         Ledger ledger = lane.ledger;
         if (ledger.paused || world.chance(10)) {
             lane.setPaused(!ledger.paused);
+        } else if (!world.shape.shareGroup() && world.chance(ledger.holds.hasTopicHold() ? 40 : 15)) {
+            ledger.holds.disturb(world.oneOf(broker.logs).partition.topic());
         } else if (world.chance(3)) {
             world.throttle.set(world.oneOf(List.of(50.0, 2_000.0, Double.POSITIVE_INFINITY)), world.now);
         } else if (world.chance(3)) {

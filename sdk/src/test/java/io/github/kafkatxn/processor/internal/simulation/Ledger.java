@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.Uuid;
 
 /** Records what the threads of a lane have done, independently of the core, and checks the core against that. */
 final class Ledger {
@@ -57,6 +58,12 @@ final class Ledger {
         /** The version of the group's offsets at the assignment. */
         long groupVersion;
 
+        /** As the lane knows it: the topic is forbidden, the start offset is unknown, a record holds the partition. */
+        boolean denied;
+
+        boolean searching;
+        boolean misplaced;
+
         boolean leaving;
         boolean lost;
         int runningTasks;
@@ -69,6 +76,7 @@ final class Ledger {
     final Map<BufferedRecord, Held> records = new HashMap<>();
     final String lane;
     final ClusterFailures failures;
+    final SimulatedHolds holds;
 
     /** The member id that the lane takes for its own. The group may have removed it. */
     String member;
@@ -98,6 +106,7 @@ final class Ledger {
         this.lane = "group/" + world.starts++ + "/0";
         this.group = group;
         this.failures = new ClusterFailures("group", world.settings, world.random.split());
+        this.holds = new SimulatedHolds(world, core, assignments);
         this.member = group.join(lane);
     }
 
@@ -109,8 +118,10 @@ final class Ledger {
         assignment.groupVersion = group.version;
         assignment.queue = new PartitionQueue(
                 log.partition,
-                null,
-                log.isInput() ? world.shape.rules() : world.shape.rules().oneByOne());
+                world.undescribed.contains(log.partition.topic()) || world.fault(5) ? null : Uuid.ONE_UUID,
+                log.isInput() || log.partition.topic().equals(World.NEIGHBOUR)
+                        ? world.shape.rules()
+                        : world.shape.rules().oneByOne());
         owned.add(assignment);
         assignments.put(assignment.queue, assignment);
         core.input().assigned(assignment.queue);
@@ -146,6 +157,7 @@ final class Ledger {
         held.assignment = assignment;
         held.entry = entry;
         held.notBefore = entry.dueAt;
+        held.unwanted = entry.isMisplaced;
         entry.acquired = true;
         assignment.records.add(held);
         assignment.inputBytes += entry.input.value().length;
@@ -153,7 +165,7 @@ final class Ledger {
                 assignment.queue,
                 entry.input,
                 entry.original == null
-                        ? null
+                        ? entry.isMisplaced ? new RetryOrigin(entry.input, 0, "misplaced", null, false) : null
                         : new RetryOrigin(
                                 entry.original,
                                 entry.dueAt,
@@ -232,7 +244,11 @@ final class Ledger {
     }
 
     private boolean mayStart(Assignment assignment) {
-        return !assignment.leaving && !assignment.lost && !stopping && (!paused || world.shape.shareGroup());
+        return !assignment.leaving
+                && !assignment.lost
+                && !holds.stopsTransforms(assignment)
+                && !stopping
+                && (!paused || world.shape.shareGroup());
     }
 
     private boolean sameKey(Held one, Held other) {
@@ -266,6 +282,7 @@ final class Ledger {
                 oldest == null
                         || !oldest.inOutage
                         || assignment.leaving
+                        || assignment.denied
                         || core.status().blocker(assignment.queue, world.now).isPresent(),
                 "hides an outage of",
                 assignment.queue);
@@ -275,11 +292,15 @@ final class Ledger {
     void checkFinished(Assignment assignment) {
         Held oldest = assignment.records.peek();
         Promise.NO_WASTED_WORK.check(
-                assignment.runningTasks == 0 && (oldest == null || oldest.result == null),
+                assignment.runningTasks == 0 && (oldest == null || oldest.result == null || assignment.denied),
                 "released before its commit",
                 assignment.queue);
         Promise.SAFE_OFFSETS.check(
-                world.shape.shareGroup() || assignment.log.committed >= 0,
+                world.shape.shareGroup()
+                        || assignment.log.committed >= 0
+                        || assignment.denied
+                        || assignment.searching
+                        || assignment.queue.topicId == null,
                 "released without an offset",
                 assignment.queue);
     }
@@ -291,6 +312,7 @@ final class Ledger {
         for (Assignment assignment : owned) {
             input += assignment.inputBytes;
             outputs += assignment.outputBytes;
+            holds.checkStatus(assignment);
         }
         Promise.BOUNDED_MEMORY.check(input <= World.HEAP * 2 / 5 + LARGEST_POLL * 20_000L, "bytes of input", input);
         // The size of a result is known only afterwards, so each worker can exceed each of the two limits once.

@@ -26,6 +26,7 @@ final class ModelBroker {
     enum Nature {
         GOOD,
         FAILS_ITS_TRANSFORM,
+        NEEDS_AN_UNAVAILABLE_SYSTEM,
         HAS_AN_INVALID_OUTPUT
     }
 
@@ -51,6 +52,9 @@ final class ModelBroker {
         int outputs;
         int outputBytes;
         boolean done;
+
+        /** It holds its partition until an operator asks for its dead letter. */
+        boolean isMisplaced;
 
         /** In a retry topic: when the record is due. */
         long dueAt;
@@ -163,7 +167,7 @@ final class ModelBroker {
         addPartition(World.INPUT);
     }
 
-    private void addPartition(String topic) {
+    void addPartition(String topic) {
         Log log = new Log();
         log.partition = new TopicPartition(topic, logsOf(topic).size());
         log.index = logs.size();
@@ -206,6 +210,7 @@ final class ModelBroker {
                     invalid
                             ? Nature.HAS_AN_INVALID_OUTPUT
                             : world.chance(badPercent) ? Nature.FAILS_ITS_TRANSFORM : Nature.GOOD);
+            entry.isMisplaced = !world.shape.shareGroup() && badPercent > 1 && world.random.nextInt(200) == 0;
             entry.outputs = invalid ? 1 : world.oneOf(0, 1, 1, 3);
             entry.outputBytes = world.chance(largeOutputPercent) ? 50_000 : 100;
             entry.letterFits = world.chance(20) ? world.oneOf(List.of(Packing.values())) : Packing.ORDINARY;

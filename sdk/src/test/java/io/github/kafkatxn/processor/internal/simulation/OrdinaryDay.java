@@ -10,7 +10,7 @@ import java.util.List;
  * A backlog with scattered bad records. Nothing else fails, except that every transform may fail for a while in its
  * middle. Time passes quickly only while all threads wait, so a bound on it shows a stall.
  */
-final class OrdinaryDay {
+final class OrdinaryDay implements Day {
     static final int RECORDS = 400;
 
     /** Above the attempts of a record and the delay of a retry topic, and far below the guard's timed release. */
@@ -55,7 +55,9 @@ final class OrdinaryDay {
         }
     }
 
-    void passTime(LaneCore core, boolean isBusy) {
+    @Override
+    public void passTime(SimulatedLane lane, boolean isBusy) {
+        LaneCore core = lane.core;
         pause = world.events == seenEvents && !isBusy ? Math.min(2 * pause, LONGEST_STANDSTILL / 40) : TICK;
         seenEvents = world.events;
         world.now = Math.max(

@@ -16,6 +16,8 @@ enum Promise {
     NO_WASTED_WORK,
     /** A waiting record blocks only its own partition. */
     INDEPENDENT_PARTITIONS,
+    /** A partition whose own records succeed makes progress, whatever fails in other input topics. */
+    INDEPENDENT_TOPICS,
     /** The memory is bounded in bytes. */
     BOUNDED_MEMORY,
     /** If a record can make progress, it does. */

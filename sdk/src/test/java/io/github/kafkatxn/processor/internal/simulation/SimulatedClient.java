@@ -39,6 +39,7 @@ final class SimulatedClient {
                     .error(),
             true,
             false);
+    private static final Failed TOPIC_HELD = failed(Operation.SEND_OFFSETS, new TransactionAbortableException("held"));
     private static final Failed COMMIT_UNANSWERED = failed(Operation.COMMIT, new TimeoutException("late"));
     private static final Failed COMMIT_FENCED = failed(Operation.COMMIT, new ProducerFencedException("fenced"));
     private static final List<Failed> REFUSALS = List.of(
@@ -113,6 +114,9 @@ final class SimulatedClient {
         }
         if (world.fault(faultPercent) && world.chance(3)) {
             return NO_PERMISSION;
+        }
+        if (offsets.keySet().stream().anyMatch(ledger.holds::isRefused)) {
+            return TOPIC_HELD;
         }
         Map<Log, OffsetAndMetadata> ofLogs = new LinkedHashMap<>();
         offsets.forEach((queue, offset) -> {

@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor.internal.simulation;
 
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.LaneCore;
+import io.github.kafkatxn.processor.internal.core.Reading;
 import io.github.kafkatxn.processor.internal.core.Result;
 import io.github.kafkatxn.processor.internal.rules.AbandonedTransactions;
 import io.github.kafkatxn.processor.internal.simulation.Ledger.Assignment;
@@ -32,6 +33,7 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
         if (assignment == null) {
             assign(log);
         } else if (!assignment.leaving) {
+            prepare(assignment);
             fetch(assignment);
         } else if (!core.status().isWorkingOn(assignment.queue)) {
             world.note("released", assignment.queue);
@@ -76,12 +78,34 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
         if (ledger.firstStart == null) {
             ledger.firstStart = cluster.broker().firstStart();
         }
-        if (log.committed < 0) {
+        if (log.committed < 0 && assignment.queue.topicId != null) {
             if (log.isInput()) {
                 checkLatest(log.partition.partition());
             }
+            core.input().reading().search(assignment.queue);
+            assignment.searching = true;
+        }
+    }
+
+    /** Does what the core asks for before a poll. Each of these requests can fail. */
+    private void prepare(Assignment assignment) {
+        Reading reading = core.input().reading();
+        String topic = assignment.log.partition.topic();
+        OffsetAndMetadata rewind = reading.rewinds().get(assignment.queue);
+        if (rewind != null && !world.fault(30)) {
+            assignment.position = rewind.offset();
+            reading.rewound(assignment.queue);
+        }
+        if (assignment.searching && !world.leaderless.contains(topic) && !world.fault(30)) {
+            assignment.searching = false;
             core.input().startAt(assignment.queue, 0, world.now);
         }
+        if (assignment.queue.topicId == null && !world.undescribed.contains(topic)) {
+            Promise.PROGRESS.check(reading.topicsToDescribe().contains(topic), "does not ask for the id of", topic);
+            world.note("described", assignment.queue);
+            ledger.remove(assignment);
+        }
+        ledger.holds.update(assignment);
     }
 
     /** The model reads each partition from its beginning, but checks where {@code latest} would begin. */
@@ -107,7 +131,15 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
 
     private void fetch(Assignment assignment) {
         ModelBroker.Log log = assignment.log;
+        Reading reading = core.input().reading();
+        // A hold can begin while the consumer polls.
+        boolean fetches = !reading.withoutFetches().contains(assignment.queue)
+                || (!assignment.misplaced && reading.hasPosition(assignment.queue) && world.fault(10));
+        if (assignment.lost || !fetches || ledger.holds.isRefused(assignment.queue)) {
+            return;
+        }
         if (assignment.truncations != log.truncations) {
+            reading.search(assignment.queue);
             world.note("out of range", assignment.queue);
             core.input().outOfRange(assignment.queue, assignment.position);
             assignment.truncations = log.truncations;
@@ -119,12 +151,20 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
             return;
         }
         long to = Math.min(log.end, assignment.position + world.oneOf(1, 4, Ledger.LARGEST_POLL));
-        List<BufferedRecord> records = log.entries.subMap(assignment.position, to).values().stream()
-                .map(entry -> ledger.read(assignment, entry))
-                .toList();
+        List<BufferedRecord> records = new ArrayList<>();
+        OffsetAndMetadata position = new OffsetAndMetadata(to);
+        for (Entry entry : log.entries.subMap(assignment.position, to).values()) {
+            boolean isTooMuch = !records.isEmpty() && world.fault(1);
+            if (isTooMuch || ledger.holds.holdsAt(assignment, entry)) {
+                position = new OffsetAndMetadata(entry.input.offset());
+                reading.rewind(assignment.queue, position);
+                break;
+            }
+            records.add(ledger.read(assignment, entry));
+        }
         assignment.position = to;
         world.note("polled", records);
-        core.input().polled(assignment.queue, records, new OffsetAndMetadata(to), world.now);
+        core.input().polled(assignment.queue, records, position, world.now);
         if (world.fault(2)) {
             // Aborted or compacted records have offsets too, so the lag can promise records that never come.
             core.input().behind(assignment.queue, 10_000);

@@ -259,7 +259,7 @@ final class SimulatedProducer {
         }
 
         private CommitFact addInput() {
-            CommitFact fact = client.addInput(contents.offsets(), core.input().mayCommit(contents));
+            CommitFact fact = addOffsets(contents.offsets());
             if (client.hasUnansweredOffsets) {
                 core.producers().offsetsUnanswered(contents);
             }
@@ -285,7 +285,11 @@ final class SimulatedProducer {
             }
             Map<PartitionQueue, OffsetAndMetadata> offsets = new LinkedHashMap<>(contents.offsets());
             offsets.keySet().retainAll(protocol.witnesses());
-            return client.addInput(offsets, offsets.keySet().stream().noneMatch(core.status()::isLost));
+            return addOffsets(offsets);
+        }
+
+        private CommitFact addOffsets(Map<PartitionQueue, OffsetAndMetadata> offsets) {
+            return client.addInput(offsets, core.input().mayCommit(offsets.keySet()));
         }
 
         /** Only the group knows the outcome, so the member releases the records. */

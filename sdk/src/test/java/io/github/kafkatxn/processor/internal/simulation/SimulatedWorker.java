@@ -113,8 +113,10 @@ final class SimulatedWorker {
     }
 
     private boolean succeedsInRun() {
+        ModelBroker.Nature nature = ledger.records.get(task.first).entry.nature;
         return world.now >= world.brokenUntil
-                && ledger.records.get(task.first).entry.nature != ModelBroker.Nature.FAILS_ITS_TRANSFORM;
+                && nature != ModelBroker.Nature.FAILS_ITS_TRANSFORM
+                && nature != ModelBroker.Nature.NEEDS_AN_UNAVAILABLE_SYSTEM;
     }
 
     private void end(Held first) {
@@ -201,6 +203,9 @@ final class SimulatedWorker {
     private Exception call(Held held) {
         if (world.now < world.brokenUntil) {
             return FAILURE;
+        }
+        if (held.entry.nature == ModelBroker.Nature.NEEDS_AN_UNAVAILABLE_SYSTEM) {
+            return OUTAGE;
         }
         if (world.fault(faultPercent)) {
             return world.chance(1) ? BROKEN_DEPLOYMENT : world.chance(3) ? REFUSAL : OUTAGE;

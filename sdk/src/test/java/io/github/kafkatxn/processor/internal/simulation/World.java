@@ -7,9 +7,11 @@ import io.github.kafkatxn.processor.internal.core.Places;
 import io.github.kafkatxn.processor.internal.core.RateLimit;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
@@ -17,6 +19,10 @@ import java.util.stream.Collectors;
 final class World {
     static final long HEAP = 4_000_000;
     static final String INPUT = "in";
+
+    /** The second input topic of {@link FailingNeighbour}. */
+    static final String NEIGHBOUR = "neighbour";
+
     static final String REPLAYS = "replays";
     static final String DEAD_LETTERS = "dead";
     private static final int TRACE_LENGTH = 40;
@@ -60,6 +66,14 @@ final class World {
 
     /** Until this time, every transform fails with an exception that looks like the fault of its record. */
     long brokenUntil;
+
+    /** The principal may not read these topics. */
+    final Set<String> forbidden = new HashSet<>();
+
+    /** The topics that no broker describes, and those whose start offsets no broker returns. */
+    final Set<String> undescribed = new HashSet<>();
+
+    final Set<String> leaderless = new HashSet<>();
 
     boolean hasFaults = true;
     private final ArrayDeque<Event> trace = new ArrayDeque<>();

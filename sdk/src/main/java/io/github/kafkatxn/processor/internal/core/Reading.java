@@ -1,0 +1,210 @@
+package io.github.kafkatxn.processor.internal.core;
+
+import io.github.kafkatxn.processor.WaitReason;
+import io.github.kafkatxn.processor.internal.core.ReadState.Stage;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+
+/**
+ * Decides which partitions of a consumer group the lane may read. It receives all events that change a
+ * {@link ReadState}.
+ */
+public final class Reading {
+    private final LaneCore core;
+
+    /** A pause also applies to the partitions that the lane receives later. */
+    private final Map<String, Hold> pausedTopics = new HashMap<>();
+
+    Reading(LaneCore core) {
+        this.core = core;
+    }
+
+    void assigned(PartitionQueue queue) {
+        queue.state.pause = pausedTopics.get(queue.partition.topic());
+    }
+
+    /** {@return the partitions that the consumer must pause, however much memory is free} */
+    public Set<PartitionQueue> withoutFetches() {
+        return where(state -> !state.mayFetch()).collect(Collectors.toSet());
+    }
+
+    /**
+     * {@return the partitions whose polled records do not count} A seek follows for each of them. A hold alone is no
+     * reason: it can begin during a poll, and the consumer would not return those records again.
+     */
+    public Set<PartitionQueue> withoutPosition() {
+        return where(state -> !state.is(Stage.READING)).collect(Collectors.toSet());
+    }
+
+    public boolean hasPosition(PartitionQueue queue) {
+        return queue.state.is(Stage.READING);
+    }
+
+    /** {@return the topics whose ids the lane does not know, or has not been able to confirm} */
+    public Set<String> topicsToDescribe() {
+        return topicsWhere(state -> state.is(Stage.AWAITING_ID) || state.idInDoubt);
+    }
+
+    /** The lane has asked for the ids of some topics. It asks again for those without an answer. */
+    public void described(Set<String> asked, Set<String> answered) {
+        ofTopics(asked).forEach(queue -> queue.state.idInDoubt = !answered.contains(queue.partition.topic()));
+    }
+
+    /** The lane has set the position of the consumer. */
+    public void positioned(PartitionQueue queue) {
+        queue.state.positioned = true;
+    }
+
+    public boolean wasPositioned(PartitionQueue queue) {
+        return queue.state.positioned;
+    }
+
+    /** The partition has no valid position until {@link InputView#startAt}. */
+    public void search(PartitionQueue queue) {
+        queue.state.search();
+    }
+
+    /** The lane has discarded the polled records from this position on. */
+    public void rewind(PartitionQueue queue, OffsetAndMetadata position) {
+        queue.state.rewind(position);
+    }
+
+    /** {@return the seeks that the consumer must make} A partition stays unreadable until it is {@link #rewound}. */
+    public Map<PartitionQueue, OffsetAndMetadata> rewinds() {
+        Map<PartitionQueue, OffsetAndMetadata> rewinds = new LinkedHashMap<>();
+        for (PartitionQueue queue : core.partitions) {
+            OffsetAndMetadata position = queue.state.rewindTo();
+            if (position != null) {
+                rewinds.put(queue, position);
+            }
+        }
+        return rewinds;
+    }
+
+    public void rewound(PartitionQueue queue) {
+        queue.state.rewound();
+    }
+
+    /** Holds a partition at the record to which the lane rewinds it. */
+    public void holdAtRecord(PartitionQueue queue, Hold hold) {
+        queue.state.atRecord = hold;
+    }
+
+    /** The lane may read the record again at which it has held the partition. */
+    public void release(PartitionQueue queue) {
+        queue.state.atRecord = null;
+    }
+
+    /** {@return whether a misplaced record with this offset holds the partition} It then becomes a dead letter. */
+    boolean releaseAsDeadLetter(PartitionQueue queue, long offset) {
+        ReadState state = queue.state;
+        Hold hold = state.atRecord;
+        if (hold == null
+                || hold.reason() != WaitReason.MISPLACED_RECORD
+                || queue.oldest() != null
+                || queue.progress().offset() != offset) {
+            return false;
+        }
+        queue.failureOfOldest = hold.detail();
+        state.atRecord = null;
+        state.releasedOffset = offset;
+        state.released = null;
+        return true;
+    }
+
+    /** {@return whether this misplaced record must reach the core, which makes a dead letter of it} */
+    public boolean isReleased(PartitionQueue queue, long offset) {
+        return queue.state.releasedOffset == offset;
+    }
+
+    /** A released record is the first one of its poll, because the partition was rewound to it. */
+    void polled(BufferedRecord first) {
+        ReadState state = first.queue.state;
+        if (first.origin != null && first.input.offset() == state.releasedOffset) {
+            state.releasedOffset = -1;
+            state.released = first;
+            core.transforms.markUnwanted(first);
+        }
+    }
+
+    /** The brokers refuse to return the records of these topics, or to store their offsets. */
+    public void deny(Collection<String> topics, long now) {
+        ofTopics(topics).filter(queue -> queue.state.denial == null).forEach(queue -> {
+            queue.state.denial = new Hold(
+                    WaitReason.NOT_AUTHORIZED,
+                    now,
+                    "The principal may not read the topic " + queue.partition.topic()
+                            + ". Allow Read for it, or exclude it from the pattern");
+            queue.withheld = true;
+        });
+        core.scheduler.retainActive();
+        core.changes++;
+    }
+
+    public Set<String> deniedTopics() {
+        return topicsWhere(state -> state.denial != null);
+    }
+
+    /** The lane tries these topics again. Their records and outputs are still in memory. */
+    public void allow(Collection<String> topics, long now) {
+        ofTopics(topics).filter(queue -> queue.state.denial != null).forEach(queue -> {
+            queue.state.denial = null;
+            queue.withheld = false;
+            resumed(queue, now);
+        });
+        core.changes++;
+    }
+
+    void pause(String topic, long now) {
+        Hold hold = pausedTopics.computeIfAbsent(topic, name -> new Hold(WaitReason.PAUSED, now, ""));
+        ofTopics(List.of(topic)).forEach(queue -> queue.state.pause = hold);
+        core.scheduler.retainActive();
+    }
+
+    void resume(String topic, long now) {
+        if (pausedTopics.remove(topic) != null) {
+            ofTopics(List.of(topic)).forEach(queue -> {
+                queue.state.pause = null;
+                resumed(queue, now);
+            });
+        }
+    }
+
+    private void resumed(PartitionQueue queue, long now) {
+        queue.state.resumedAt = now;
+        core.scheduler.schedule(queue);
+    }
+
+    /** {@return the number of held partitions for each reason that has any} */
+    public Map<WaitReason, Integer> heldPartitions() {
+        Map<WaitReason, Integer> counts = new EnumMap<>(WaitReason.class);
+        for (PartitionQueue queue : core.partitions) {
+            Hold hold = queue.state.hold();
+            if (hold != null) {
+                counts.merge(hold.reason(), 1, Integer::sum);
+            }
+        }
+        return counts;
+    }
+
+    private Stream<PartitionQueue> where(Predicate<ReadState> condition) {
+        return core.partitions.stream().filter(queue -> condition.test(queue.state));
+    }
+
+    private Set<String> topicsWhere(Predicate<ReadState> condition) {
+        return where(condition).map(queue -> queue.partition.topic()).collect(Collectors.toSet());
+    }
+
+    private Stream<PartitionQueue> ofTopics(Collection<String> topics) {
+        return core.partitions.stream().filter(queue -> topics.contains(queue.partition.topic()));
+    }
+}

@@ -1,0 +1,116 @@
+package io.github.kafkatxn.processor.internal.input;
+
+import io.github.kafkatxn.processor.WaitReason;
+import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.Hold;
+import io.github.kafkatxn.processor.internal.core.PartitionQueue;
+import io.github.kafkatxn.processor.internal.core.RetryOrigin;
+import io.github.kafkatxn.processor.internal.rules.RetryOwnership;
+import io.github.kafkatxn.processor.internal.shell.LaneContext;
+import io.github.kafkatxn.processor.internal.shell.MovedRecord;
+import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
+import io.github.kafkatxn.processor.internal.shell.SharedCore;
+import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
+import java.util.List;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.slf4j.Logger;
+
+/**
+ * Decides about each {@link MovedRecord} in the topics of a pattern. As an input, it would be processed twice.
+ *
+ * <p>A record of this group holds its partition. The lane does not stop, because the next version of a rolling
+ * deployment may have written it. It does not skip it either, because no other copy may exist. A record of another
+ * group is skipped if the pattern says so. Only the thread of the lane uses this class.
+ */
+final class MatchedRecords {
+    private static final Logger LOG = ProcessorLog.LOGGER;
+
+    private final WarningLimiter warnings = new WarningLimiter();
+
+    private final LaneContext lane;
+    private final SharedCore.ForInput shared;
+
+    MatchedRecords(LaneContext lane, SharedCore.ForInput shared) {
+        this.lane = lane;
+        this.shared = shared;
+    }
+
+    /**
+     * Adds the records that the core must receive to {@code target}.
+     *
+     * @return how many of the polled records are added or skipped. The partition is held at the next one
+     */
+    int admit(PartitionQueue queue, List<ConsumerRecord<byte[], byte[]>> polled, List<BufferedRecord> target) {
+        int decided = 0;
+        for (ConsumerRecord<byte[], byte[]> record : polled) {
+            MovedRecord moved = MovedRecord.of(record);
+            if (moved != null && moved.isOwn(lane.settings)) {
+                String problem = describe(moved);
+                if (!shared.ask(core -> core.reading().isReleased(queue, record.offset()))) {
+                    hold(queue, record.offset(), problem);
+                    break;
+                }
+                target.add(new BufferedRecord(queue, record, new RetryOrigin(record, 0, problem, null, false)));
+            } else if (moved == null || isInput(queue, record, moved)) {
+                target.add(new BufferedRecord(queue, record));
+            }
+            decided++;
+        }
+        return decided;
+    }
+
+    private static String describe(MovedRecord moved) {
+        return moved.topic() == null
+                ? "The record is no input, but the state of the dead letters of this group"
+                : "The record is no input, but a replay, a retry or a dead letter of this group, from the topic "
+                        + moved.topic();
+    }
+
+    private void hold(PartitionQueue queue, long offset, String problem) {
+        shared.tell(
+                core -> core.reading().holdAtRecord(queue, new Hold(WaitReason.MISPLACED_RECORD, lane.now(), problem)));
+        LOG.warn(
+                "{}: the lane does not read {} from offset {} on, although its topic matches a pattern. {}. If the"
+                        + " topic is an input, a replay has probably named it by mistake: call deadLetter for this"
+                        + " offset, which keeps the record and continues. If another version of the processor uses the"
+                        + " topic for failed records, exclude it from the pattern when that version no longer runs. To"
+                        + " process such records as inputs, name the topic with Topic.of",
+                lane,
+                queue.partition,
+                offset,
+                problem);
+    }
+
+    /** Reports a record of another group that repeats an input, or that is no message at all. */
+    private boolean isInput(PartitionQueue queue, ConsumerRecord<byte[], byte[]> record, MovedRecord moved) {
+        if (!moved.isRedundant(lane.settings)) {
+            return true;
+        }
+        boolean skips = lane.settings.inputs.skipsMovedRecords(record.topic());
+        if (warnings.allows(record.topic(), lane.now())) {
+            String kind = moved.topic() == null
+                    ? "the state of dead letters"
+                    : "a retry, a replay or a dead letter from the input topic " + moved.topic();
+            if (skips) {
+                LOG.info(
+                        "{}: skipping {} offset {} and similar records. The group {} has written it as {}",
+                        lane,
+                        queue,
+                        record.offset(),
+                        RetryOwnership.printable(moved.group()),
+                        kind);
+            } else {
+                LOG.warn(
+                        "{}: {} offset {} matches a pattern, but the group {} has written it as {}. The transform"
+                                + " receives such records, so it can process the same message twice. Unless you want"
+                                + " that, call skipMovedRecords() on the pattern, or exclude the topic",
+                        lane,
+                        queue,
+                        record.offset(),
+                        RetryOwnership.printable(moved.group()),
+                        kind);
+            }
+        }
+        return !skips;
+    }
+}
