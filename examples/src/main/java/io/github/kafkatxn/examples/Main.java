@@ -40,6 +40,7 @@ public final class Main {
             err.println("See --help for all options.");
             return 2;
         }
+        rows.notes().forEach(note -> err.println("NOTE: " + note));
         return new Demo(arguments, rows, out, err).run();
     }
 }

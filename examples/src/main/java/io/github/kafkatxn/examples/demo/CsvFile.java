@@ -16,6 +16,8 @@ import java.util.stream.Collectors;
 final class CsvFile {
     private static final List<Character> SEPARATORS = List.of(',', ';', '\t', '|');
 
+    private static final int MOST_NOTES = 10;
+
     /** Excel's way to name the separator. */
     private static final Pattern DECLARATION = Pattern.compile("sep=(.)", Pattern.CASE_INSENSITIVE);
 
@@ -67,7 +69,20 @@ final class CsvFile {
         // The transform does not split the rows of a single column.
         Function<List<String>, String> join = fields ->
                 columns.size() == 1 ? String.join(String.valueOf(shape.separator()), fields) : Csv.row(fields);
-        return new Rows(columns, table.stream().skip(1).map(join).toList());
+        return new Rows(columns, table.stream().skip(1).map(join).toList(), notes(lines, table));
+    }
+
+    /** The rows stay in the input, because the guess can be wrong. */
+    private List<String> notes(List<Line> lines, List<List<String>> table) {
+        OddRows odd = new OddRows(table.subList(1, table.size()));
+        List<String> notes = new ArrayList<>();
+        for (int row = 1; row < table.size() && notes.size() < MOST_NOTES; row++) {
+            int number = lines.get(row).number();
+            odd.kind(row - 1)
+                    .ifPresent(kind -> notes.add("line " + number + " of " + name + " looks like a row of " + kind
+                            + ". The demo sends it like any other row; delete it if it is not data"));
+        }
+        return notes;
     }
 
     /** Returns the possible separators. Empties the first line if it names one. */

@@ -21,14 +21,26 @@ import java.util.function.Predicate;
  *
  * @param columns the names of the fields of a row
  * @param lines the rows
+ * @param notes one sentence for each row that does not look like data
  */
-public record Rows(List<String> columns, List<String> lines) {
+public record Rows(List<String> columns, List<String> lines, List<String> notes) {
     private static final String BUNDLED = "/io/github/kafkatxn/examples/wildlife-strikes.csv";
 
     /** Copies the lists. */
     public Rows {
         columns = List.copyOf(columns);
         lines = List.copyOf(lines);
+        notes = List.copyOf(notes);
+    }
+
+    /**
+     * Creates rows without notes.
+     *
+     * @param columns the names of the fields of a row
+     * @param lines the rows
+     */
+    public Rows(List<String> columns, List<String> lines) {
+        this(columns, lines, List.of());
     }
 
     /**

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -29,6 +30,7 @@ class RowsTest {
         Rows rows = Rows.read(Optional.empty());
         assertThat(rows.columns()).hasSize(14).startsWith("Airport Name", "Aircraft Make Model");
         assertThat(rows.lines()).hasSize(10_000);
+        assertThat(rows.notes()).isEmpty();
     }
 
     @Test
@@ -71,6 +73,28 @@ class RowsTest {
     void aMalformedRowStaysMalformed() throws IOException {
         assertThat(read("in.csv", "a;b\n1;2\n3,4\n5;6;7\n8;9\n").lines())
                 .containsExactly("1,2", "\"3,4\"", "5,6,7", "8,9");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            a,Rome,1250.50/b,Oslo,20/Total,,1270.50 | line 4 of | totals
+            a,Rome,1250.50/b,Oslo,20/,,1270.5       | line 4 of | totals
+            a,Rome,1/Subtotal,,1/b,Oslo,20          | line 3 of | totals
+            /,,$/a,Rome,1250.50/b,Oslo,20           | line 3 of | units
+            a,kg,EUR/b,1,2/c,3,4                    | line 2 of | units
+            """)
+    void aRowOfTotalsOrUnitsIsNamedAndKept(String lines, String place, String kind) throws IOException {
+        Rows rows = read("in.csv", "customer,city,amount\n" + lines.replace('/', '\n'));
+        assertThat(rows.notes()).singleElement().asString().contains(place, "in.csv", "row of " + kind);
+        assertThat(rows.lines()).hasSize(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a,Rome,n.a./b,Oslo,1/c,Bern,2", "Total,Paris,1/b,Oslo,2/c,Bern,3", "1,a,5/2,b,6/3,,7"})
+    void unusualDataIsNotNamed(String lines) throws IOException {
+        assertThat(read("in.csv", "customer,city,amount\n" + lines.replace('/', '\n'))
+                        .notes())
+                .isEmpty();
     }
 
     static Stream<Arguments> unclearFiles() {
