@@ -148,7 +148,8 @@ final class DeadLettersEndpoint {
                         handled.count(),
                         selection);
             }
-            return ok(new LetterViews.Change(handled.count(), handled.problems(), handled.hints(), onlyCount));
+            return ok(
+                    new LetterViews.Change(handled.count(), handled.problems(), handled.hints(), onlyCount, Map.of()));
         });
     }
 
@@ -198,8 +199,9 @@ final class DeadLettersEndpoint {
             return letters.replay(filter);
         } catch (IllegalStateException e) {
             throw new IllegalStateException(
-                    e.getMessage()
-                            + " (Spring Boot: replay-topic, retry-topics, or dead-letters.replay-to-input-topics=true)",
+                    "the processor has no retry topic and no replay topic. Set its property replay-topic or"
+                            + " retry-topics, or dead-letters.replay-to-input-topics=true if every group that reads the"
+                            + " input may see the records again",
                     e);
         }
     }

@@ -2,6 +2,7 @@ package io.github.kafkatxn.spring;
 
 import static io.github.kafkatxn.spring.ShowValues.MASK;
 
+import io.github.kafkatxn.deadletter.DeadLetters.Counts;
 import io.github.kafkatxn.deadletter.DeadLetters.Page;
 import io.github.kafkatxn.deadletter.Letter;
 import io.github.kafkatxn.deadletter.LetterHint;
@@ -42,10 +43,57 @@ final class LetterViews {
             String valueEncoding,
             @Nullable List<Header> headers) {}
 
-    record Listing(List<Detailed> letters, @Nullable String next, LetterProblems problems, List<LetterHint> hints) {}
+    record Listing(
+            List<Detailed> letters,
+            @Nullable String next,
+            LetterProblems problems,
+            List<LetterHint> hints,
+            Map<String, String> ignored) {}
+
+    /** The fields of {@link Counts}, and the ignored parameters. */
+    record Count(
+            long total,
+            Map<String, Long> byException,
+            LetterProblems problems,
+            Map<String, Long> byInputTopic,
+            List<LetterHint> hints,
+            Map<String, String> ignored) {}
 
     /** The result of a replay or a discard. */
-    record Change(long count, LetterProblems problems, List<LetterHint> hints, boolean dryRun) {}
+    record Change(
+            long count, LetterProblems problems, List<LetterHint> hints, boolean dryRun, Map<String, String> ignored) {}
+
+    /**
+     * {@return the answer with the field {@code ignored}} An array has no fields, so each of its letters gets it.
+     *
+     * @param ignored the reason for each parameter that had no effect
+     */
+    static Object withIgnored(Object answer, Map<String, String> ignored) {
+        if (answer instanceof Listing page) {
+            return new Listing(page.letters(), page.next(), page.problems(), page.hints(), ignored);
+        }
+        if (answer instanceof Counts counts) {
+            return new Count(
+                    counts.total(),
+                    counts.byException(),
+                    counts.problems(),
+                    counts.byInputTopic(),
+                    counts.hints(),
+                    ignored);
+        }
+        if (answer instanceof Change change) {
+            return new Change(change.count(), change.problems(), change.hints(), change.dryRun(), ignored);
+        }
+        if (answer instanceof List<?> letters) {
+            return letters.stream().map(letter -> withIgnored(letter, ignored)).toList();
+        }
+        if (answer instanceof Map<?, ?> fields && !ignored.isEmpty()) {
+            Map<Object, @Nullable Object> all = new LinkedHashMap<>(fields);
+            all.put("ignored", ignored);
+            return all;
+        }
+        return answer;
+    }
 
     /** The partition and the offset are those in the dead-letter topic. Only binary content has an encoding. */
     Map<String, @Nullable Object> brief(Letter letter) {
@@ -68,7 +116,11 @@ final class LetterViews {
 
     Listing listing(Page page) {
         return new Listing(
-                page.letters().stream().map(this::detailed).toList(), page.next(), page.problems(), page.hints());
+                page.letters().stream().map(this::detailed).toList(),
+                page.next(),
+                page.problems(),
+                page.hints(),
+                Map.of());
     }
 
     private Detailed detailed(Letter letter) {

@@ -3,6 +3,8 @@ package io.github.kafkatxn.spring;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.EndpointId;
 import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
 import org.springframework.boot.actuate.endpoint.InvocationContext;
@@ -17,7 +19,8 @@ import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
 
 /**
  * Refuses a write request to one endpoint if it has an unknown field. Actuator would ignore the field, so a misspelt
- * filter would select more letters. Also puts the reason of each refusal into the response, which Spring Boot omits.
+ * filter would select more letters. Also puts the reason of each refusal into the response, which Spring Boot omits. An
+ * answer about dead letters names the parameters that had no effect: unknown ones of a read request, and null ones.
  *
  * @param id the endpoint
  * @param route the route that takes fields, for a request that has reached one without any
@@ -33,13 +36,16 @@ record StrictRequests(EndpointId id, String route) implements OperationInvokerAd
     @Override
     public OperationInvoker apply(
             EndpointId endpoint, OperationType type, OperationParameters parameters, OperationInvoker invoker) {
-        if (!endpoint.equals(id) || type != OperationType.WRITE) {
+        if (!endpoint.equals(id)) {
             return invoker;
+        }
+        if (type != OperationType.WRITE) {
+            return context -> withIgnored(invoker.invoke(context), context, parameters);
         }
         return context -> {
             try {
                 requireKnownFields(context, parameters);
-                return invoker.invoke(context);
+                return withIgnored(invoker.invoke(context), context, parameters);
             } catch (InvalidEndpointRequestException e) {
                 if (!context.canResolve(WebServerNamespace.class)) {
                     throw e; // JMX passes the message on.
@@ -50,13 +56,35 @@ record StrictRequests(EndpointId id, String route) implements OperationInvokerAd
         };
     }
 
-    private void requireKnownFields(InvocationContext context, OperationParameters parameters) {
-        List<String> unknown = context.getArguments().keySet().stream()
+    private @Nullable Object withIgnored(
+            @Nullable Object result, InvocationContext context, OperationParameters parameters) {
+        if (!id.equals(EndpointId.of(DeadLettersEndpoint.ID)) || !(result instanceof WebEndpointResponse<?> response)) {
+            return result;
+        }
+        Map<String, String> ignored = new TreeMap<>();
+        context.getArguments().forEach((name, value) -> {
+            if (value == null) {
+                ignored.put(name, "null");
+            }
+        });
+        unknownFields(context, parameters).forEach(name -> ignored.put(name, "unknown"));
+        Object body = response.getBody();
+        return body == null
+                ? response
+                : new WebEndpointResponse<>(LetterViews.withIgnored(body, ignored), response.getStatus());
+    }
+
+    private static List<String> unknownFields(InvocationContext context, OperationParameters parameters) {
+        return context.getArguments().keySet().stream()
                 .filter(name -> !OF_SECURITY.contains(name))
                 .filter(name ->
                         parameters.stream().noneMatch(each -> each.getName().equals(name)))
                 .sorted()
                 .toList();
+    }
+
+    private void requireKnownFields(InvocationContext context, OperationParameters parameters) {
+        List<String> unknown = unknownFields(context, parameters);
         if (unknown.isEmpty()) {
             return;
         }
