@@ -4,6 +4,7 @@ import static io.github.kafkatxn.contract.support.OnCluster.Kind.APACHE_KAFKA;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
 import io.github.kafkatxn.processor.OutageException;
@@ -22,6 +23,27 @@ class HeldRecordsTest {
         @Override
         protected boolean usesLedger() {
             return true;
+        }
+
+        @Test
+        @Tag("exhaustive")
+        void theGuardWarnsIfALaneCannotAcquireBesideWaitingRecords() {
+            Topics topics = shareTopics(1);
+            feed(topics, 0, 1);
+            try (CapturedLog log = new CapturedLog()) {
+                ShareProcessor processor = startShare(
+                        topics,
+                        withLongTimeouts(settings(topics))
+                                .maxDeadLettersInARow(10)
+                                .consumerProperty("fetch.max.wait.ms", 2_100)
+                                .consumerProperty("max.poll.interval.ms", 6_000),
+                        topics.copy());
+                awaitAcknowledged(processor, topics);
+
+                assertThat(log.lines("cannot acquire records while others wait"))
+                        .filteredOn(line -> line.contains(topics.group()))
+                        .hasSize(1);
+            }
         }
 
         /** The new leader knows no lock, so the lane receives a record that it still holds. */

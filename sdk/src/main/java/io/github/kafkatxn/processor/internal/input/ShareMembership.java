@@ -97,8 +97,8 @@ final class ShareMembership {
         if (canResize && !opened.limitAcquisition(workers)) {
             canResize = false;
             LOG.warn(
-                    "{}: cannot change the fetch size of this version of kafka-clients, so each poll acquires up to"
-                            + " max.poll.records records (default {}). If a transform takes seconds, set it to {}",
+                    "{}: the JVM or this version of kafka-clients does not allow a change of the fetch size, so each"
+                            + " poll acquires up to max.poll.records records (default {}). If a transform takes seconds, set it to {}",
                     lane,
                     AcquisitionSize.fixed(workers),
                     workers);
