@@ -90,6 +90,7 @@ class HoldsTest extends CoreFixture {
 
     private Consequence failUntilItEnds(Verdict verdict) {
         while (true) {
+            assertThat(core.workers().nextTaskAt()).isNotEqualTo(Times.NEVER);
             now = Math.max(now, core.workers().nextTaskAt());
             Task task = core.workers().nextTask(now);
             if (task == null) {
