@@ -6,10 +6,12 @@ import io.github.kafkatxn.processor.WaitReason;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The JSON of a {@link PartitionStatus}, under a name such as {@code orders-0}. */
 record PartitionView(long position, long lag, @Nullable Wait waiting) {
+    private static final Set<WaitReason> INTENDED = Set.of(WaitReason.PAUSED, WaitReason.NOT_DUE, WaitReason.RATE_LIMIT);
 
     static Map<String, PartitionView> all(List<PartitionStatus> partitions) {
         Map<String, PartitionView> views = new LinkedHashMap<>();
@@ -26,12 +28,12 @@ record PartitionView(long position, long lag, @Nullable Wait waiting) {
                 .toList();
     }
 
-    /** {@return the waits that the application has not asked for} It has asked for a pause and for a retry delay. */
+    /** {@return the waits that the application has not asked for} */
     static Map<String, Wait> stuck(List<PartitionStatus> partitions) {
         Map<String, Wait> stuck = new LinkedHashMap<>();
         for (PartitionStatus each : partitions) {
             Wait wait = each.waiting();
-            if (wait != null && wait.reason() != WaitReason.NOT_DUE && wait.reason() != WaitReason.PAUSED) {
+            if (wait != null && !INTENDED.contains(wait.reason())) {
                 stuck.put(each.partition().toString(), wait);
             }
         }
