@@ -111,6 +111,15 @@ class EndpointRequestsTest {
             assertThat(ok(send(LETTERS + "/count", null)).get("total").asInt()).isEqualTo(1);
             assertThat(kafka.records("orders")).isEmpty();
 
+            for (String path : List.of("deadletters", LETTERS, LETTERS + "/count")) {
+                assertThat(ok(send(path + "?exeption=F", null)).toString())
+                        .contains("\"ignored\":{\"exeption\":\"unknown\"}");
+            }
+            assertThat(ok(send(LETTERS, "{'action':'discard','inputTopic':'orders','before':null,'dryRun':true}"))
+                            .toString())
+                    .contains("\"count\":1", "\"ignored\":{\"before\":\"null\"}");
+            assertThat(ok(send(LETTERS + "?exception=E", null)).get("ignored")).isEmpty();
+
             assertThat(send("loggers/a", "{'unknown':'x'}").statusCode()).isEqualTo(204);
             var ofAnotherEndpoint = send("loggers/a", "{'configuredLevel':[]}");
             assertThat(ofAnotherEndpoint.statusCode()).isEqualTo(400);
