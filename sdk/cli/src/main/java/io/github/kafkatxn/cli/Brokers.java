@@ -46,19 +46,27 @@ final class Brokers implements AutoCloseable {
     }
 
     /** Fails unless a broker answers and accepts the login. */
-    void connect() {
+    void connect(Misspellings misspellings) {
         try {
             get("connect to " + servers, admin.brokers(deadline()));
         } catch (Failure e) {
-            throw e.exitCode() != Exit.REPEAT
-                    ? e
-                    : new Failure(
-                            Exit.REPEAT,
-                            "No broker at " + servers + " has answered within " + timeout.toMillis()
-                                    + " ms. Check --bootstrap-server, and that the listener has the protocol "
-                                    + connection.getOrDefault(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG, "PLAINTEXT")
-                                    + " (security.protocol in --command-config)");
+            if (e.exitCode() != Exit.REPEAT) {
+                throw e;
+            }
+            throw misspellings
+                    .causeOfTimeout()
+                    .map(cause -> new Failure(Exit.FAILED, "Could not connect to " + servers + ". " + cause))
+                    .orElseGet(this::noAnswer);
         }
+    }
+
+    private Failure noAnswer() {
+        return new Failure(
+                Exit.REPEAT,
+                "No broker at " + servers + " has answered within " + timeout.toMillis()
+                        + " ms. Check --bootstrap-server, and that the listener has the protocol "
+                        + connection.getOrDefault(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG, "PLAINTEXT")
+                        + " (security.protocol in --command-config)");
     }
 
     /** {@return the deadline of a step that begins now} */

@@ -41,6 +41,7 @@ abstract class ChangeCommand extends LetterCommand {
     @Override
     void checkFlags() {
         selection.check();
+        selection.requireClearTimes();
         require(!(execute && dryRun), "Give either --execute or --dry-run");
         require(
                 all == selection.isEmpty(),
@@ -50,6 +51,8 @@ abstract class ChangeCommand extends LetterCommand {
     @Override
     final int run(Brokers brokers, Terminal terminal) {
         DeadLetters letters = letters(brokers);
+        selection.explainTimes(terminal);
+        selection.resolveException(letters.dryRun(), terminal);
         if (!execute || needsPlan()) {
             Handled plan = change(letters.dryRun(), selection.filter(terminal));
             checkPlan(plan);

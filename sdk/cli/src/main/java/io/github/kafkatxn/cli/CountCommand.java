@@ -17,6 +17,7 @@ final class CountCommand extends LetterCommand {
 
     @Override
     int run(Brokers brokers, Terminal terminal) {
+        selection.explainTimes(terminal);
         Counts counts = builder(brokers).build().count(selection.filter(terminal));
         if (json) {
             Json result = new Json()

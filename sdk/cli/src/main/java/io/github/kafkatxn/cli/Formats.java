@@ -29,6 +29,10 @@ final class Formats {
         return shortened(content(key), KEY_WIDTH);
     }
 
+    static String simpleName(String className) {
+        return className.substring(className.lastIndexOf('.') + 1);
+    }
+
     static String shortened(String text, int width) {
         return text.codePointCount(0, text.length()) <= width
                 ? text

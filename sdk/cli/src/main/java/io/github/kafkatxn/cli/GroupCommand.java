@@ -52,8 +52,10 @@ abstract class GroupCommand {
         checkFlags();
         ClientConfig config = configFile == null ? ClientConfig.NONE : ClientConfig.read(configFile);
         terminal.hideInErrors(config.secrets());
+        Misspellings misspellings = new Misspellings(config.properties());
+        misspellings.check(terminal);
         try (Brokers brokers = new Brokers(servers, config.properties(), timeout)) {
-            brokers.connect();
+            brokers.connect(misspellings);
             return run(brokers, terminal);
         }
     }

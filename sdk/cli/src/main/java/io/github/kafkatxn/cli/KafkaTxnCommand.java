@@ -42,7 +42,8 @@ public final class KafkaTxnCommand {
                 ListCommand.class,
                 ShowCommand.class,
                 ReplayCommand.class,
-                DiscardCommand.class
+                DiscardCommand.class,
+                AcceptLostStateCommand.class
             })
     static final class Letters {}
 

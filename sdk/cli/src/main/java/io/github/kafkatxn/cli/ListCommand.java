@@ -26,6 +26,7 @@ final class ListCommand extends LetterCommand {
 
     @Override
     int run(Brokers brokers, Terminal terminal) {
+        selection.explainTimes(terminal);
         Table table = new Table(terminal, "ID", "FAILED AT", "INPUT", "KEY", "EXCEPTION", "MESSAGE");
         AtomicLong listed = new AtomicLong();
         Counts counts = builder(brokers).build().visit(selection.filter(terminal), letter -> {
@@ -48,7 +49,7 @@ final class ListCommand extends LetterCommand {
                 letter.failedAt().truncatedTo(ChronoUnit.SECONDS),
                 letter.inputTopic() + "-" + letter.inputPartition() + "@" + letter.inputOffset(),
                 Formats.key(letter.record().key()),
-                letter.exception().substring(letter.exception().lastIndexOf('.') + 1),
+                Formats.simpleName(letter.exception()),
                 Formats.shortened(letter.message(), MESSAGE_WIDTH));
     }
 }

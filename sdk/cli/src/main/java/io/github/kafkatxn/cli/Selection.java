@@ -3,19 +3,27 @@ package io.github.kafkatxn.cli;
 import static io.github.kafkatxn.cli.GroupCommand.require;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.kafkatxn.deadletter.DeadLetters;
 import io.github.kafkatxn.deadletter.LetterFilter;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** The flags that select letters. A letter must match all of them. */
 final class Selection {
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it.
+    private CommandSpec spec;
+
     @Option(
             names = "--id",
             paramLabel = "ID",
@@ -36,21 +44,22 @@ final class Selection {
             names = "--exception",
             paramLabel = "CLASS",
             order = 22,
-            description = "Only the letters with this exception, by its full name.")
+            description = "Only the letters with this exception, by its simple or full name.")
     private @Nullable String exception;
 
     @Option(
             names = "--since",
             paramLabel = "TIME",
-            converter = Values.Time.class,
+            converter = TypedTime.Converter.class,
             order = 23,
-            description = "Only the letters written at this time or later, such as 2030-01-31T12:00:00Z.")
+            description = "Only the letters written at this time or later: 2030-01-31T12:00:00Z, a date, epoch"
+                    + " milliseconds, or an age such as 1h.")
     private @Nullable Instant since;
 
     @Option(
             names = "--before",
             paramLabel = "TIME",
-            converter = Values.Time.class,
+            converter = TypedTime.Converter.class,
             order = 24,
             description = "Only the letters written before this time.")
     private @Nullable Instant before;
@@ -60,6 +69,9 @@ final class Selection {
 
     @Option(names = "--key-hex", paramLabel = "HEX", order = 26, description = "Only the letters with this binary key.")
     private @Nullable String keyHex;
+
+    /** Whether {@link #exception} selects only the class with exactly this name. */
+    private boolean exact;
 
     boolean isEmpty() {
         return Stream.of(ids, inputTopic, exception, since, before, key, keyHex).allMatch(Objects::isNull);
@@ -73,12 +85,73 @@ final class Selection {
         require(
                 keyHex == null || keyHex.matches("(0x)?(\\p{XDigit}{2})++"),
                 "--key-hex " + keyHex + " must be pairs of hex digits, such as 0x00ff");
-        require(
-                since == null || before == null || since.isBefore(before),
-                "--since " + since + " must be earlier than --before " + before);
+        if (since != null && before != null) {
+            require(since.isBefore(before), "--since " + since + " must be earlier than --before " + before);
+        }
         if (ids != null) {
             ids.forEach(Selection::checkId);
         }
+    }
+
+    /** A wrong guess would change other letters, and a change cannot be undone. */
+    void requireClearTimes() {
+        requireClear("--since", since);
+        requireClear("--before", before);
+    }
+
+    private void requireClear(String flag, @Nullable Instant value) {
+        TypedTime time = typed(flag, value);
+        if (time != null && time.doubt() != null) {
+            throw new Failure(
+                    Exit.USAGE, flag + " " + time.text() + " is ambiguous, so nothing was changed. " + time.doubt());
+        }
+    }
+
+    /** Says how the tool has read each time that it would print differently. */
+    void explainTimes(Terminal terminal) {
+        explain(terminal, "--since", since);
+        explain(terminal, "--before", before);
+    }
+
+    private void explain(Terminal terminal, String flag, @Nullable Instant value) {
+        TypedTime time = typed(flag, value);
+        if (time != null && !time.text().equals(time.instant().toString())) {
+            terminal.note("note: " + flag + " " + time.text() + " is read as " + time.instant()
+                    + (time.doubt() == null ? "" : ". " + time.doubt()));
+        }
+    }
+
+    /** Keeps the value of the flag, because an age would give a later time now. */
+    private @Nullable TypedTime typed(String flag, @Nullable Instant value) {
+        if (value == null) {
+            return null;
+        }
+        String text = spec.findOption(flag).originalStringValues().get(0).strip();
+        return new TypedTime(text, value, TypedTime.parse(text, value).doubt());
+    }
+
+    /** Replaces a simple name by the one class that it selects, so that a change cannot reach another class. */
+    void resolveException(DeadLetters letters, Terminal terminal) {
+        if (exception == null || exception.contains(".")) {
+            return;
+        }
+        Set<String> classes = letters.count(filter(terminal)).byException().keySet();
+        if (!classes.isEmpty() && !classes.contains(exception)) {
+            require(
+                    classes.size() == 1,
+                    "--exception " + exception + " is ambiguous, so nothing was changed. Write one of "
+                            + String.join(", ", classes));
+            String full = classes.iterator().next();
+            terminal.note("note: --exception " + exception + " is read as " + full);
+            exception = full;
+        }
+        exact = true;
+    }
+
+    private boolean selects(String className) {
+        String simple = Formats.simpleName(className);
+        return className.equals(exception)
+                || (!exact && (simple.equals(exception) || simple.endsWith("$" + exception)));
     }
 
     static void checkId(String id) {
@@ -103,7 +176,7 @@ final class Selection {
             return true;
         });
         filter = inputTopic == null ? filter : filter.inputTopic(inputTopic);
-        filter = exception == null ? filter : filter.exception(exception);
+        filter = exception == null ? filter : filter.matching(letter -> selects(letter.exception()));
         filter = since == null ? filter : filter.since(since);
         filter = before == null ? filter : filter.before(before);
         byte[] wanted = keyBytes();

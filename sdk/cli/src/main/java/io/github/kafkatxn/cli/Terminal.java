@@ -32,6 +32,7 @@ final class Terminal {
     private final PrintWriter err;
     private final CharsetEncoder encoder;
     private final boolean interactive;
+    private final int width;
 
     private List<Pattern> secrets = List.of();
     private boolean outputFailed;
@@ -39,10 +40,15 @@ final class Terminal {
     private long nextProgress = System.nanoTime();
 
     Terminal(OutputStream out, OutputStream err, Charset charset, boolean interactive) {
+        this(out, err, charset, interactive, Integer.MAX_VALUE);
+    }
+
+    Terminal(OutputStream out, OutputStream err, Charset charset, boolean interactive, int width) {
         this.out = new BufferedWriter(new OutputStreamWriter(out, charset));
         this.err = new PrintWriter(new BufferedWriter(new OutputStreamWriter(err, charset)));
         this.encoder = charset.newEncoder();
         this.interactive = interactive;
+        this.width = width;
     }
 
     /** {@code System.out} would hide a full disk or a closed pipe. */
@@ -54,7 +60,8 @@ final class Terminal {
                 new FileOutputStream(FileDescriptor.out),
                 System.err,
                 console == null ? Charset.defaultCharset() : console.charset(),
-                interactive);
+                interactive,
+                interactive ? TerminalWidth.ofProcess() : Integer.MAX_VALUE);
     }
 
     /** From Java 22, a process can have a console although its output is redirected. */
@@ -64,6 +71,11 @@ final class Terminal {
         } catch (ReflectiveOperationException beforeJava22) {
             return true;
         }
+    }
+
+    /** {@return the characters that fit into a line} A file or a pipe has no limit. */
+    int width() {
+        return width;
     }
 
     Writer out() {

@@ -44,6 +44,7 @@ class BadInputTest {
             discard --execute --all --dry-run                                   | either --execute or --dry-run
             discard --execute --key a --key b                                   | only once
             discard --execute --before 2030-01-31T12:00:00                      | time with its zone
+            replay --all --retry-topic retries --since 2030-01-31               | 2030-01-31T00:00Z for UTC
             list --since yesterday                                              | 'yesterday' must be a time
             list --since 2030-01-02T00:00Z --before 2030-01-01T00:00Z           | must be earlier
             list --key-hex 0xf                                                  | pairs of hex digits
@@ -98,6 +99,22 @@ class BadInputTest {
         with("security.protocol=TLS").fails(Exit.FAILED, "security.protocol");
         with("security.protocol=SSL\nssl.truststore.location=missing.jks").fails(Exit.FAILED, "missing.jks");
         with(SASL + "vault.Login required;").fails(Exit.FAILED, "vault.Login");
+    }
+
+    @Test
+    void aMisspeltPropertyOrMechanism() throws IOException {
+        String login = SASL + MODULE + " required username=\"a\" password=\"hunter2\";";
+        with(login.replace("=PLAIN\n", "=plain\n")).fails(Exit.FAILED, "sasl.mechanism=plain", "Write PLAIN");
+        with(login.replace("=PLAIN\n", "=PLIAN\n")).fails(Exit.FAILED, "sasl.mechanism=PLIAN");
+        with(login).fails(Exit.REPEAT, "No broker");
+
+        Run name = with(login.replace("protocol", "protocoll"));
+        assertThat(name.err().lines()).hasSize(2).allMatch(line -> line.endsWith("Did you mean 'security.protocol'?"));
+        assertThat(name.code()).isEqualTo(Exit.FAILED);
+
+        Run harmless = with("linger.mss=5");
+        assertThat(harmless.err()).containsSubsequence("hint: ", "'linger.mss'", "error: No broker");
+        assertThat(harmless.code()).isEqualTo(Exit.REPEAT);
     }
 
     @ParameterizedTest

@@ -132,7 +132,7 @@ class LetterCommandsTest {
     void mistakesAndUnreadableRecordsAreNamed() {
         cluster.write(Stream.of(letter("a", "x.Bug"), letter("b", "x.Bug")));
 
-        assertThat(letters("count --exception Bug").err()).contains("hint: ", "x.Bug");
+        assertThat(letters("count --exception y.Bug").err()).contains("hint: ", "x.Bug");
         assertThat(Run.of("letters list" + cluster.flags.replace("payments", "paymnts"))
                         .err())
                 .contains("there: payments");

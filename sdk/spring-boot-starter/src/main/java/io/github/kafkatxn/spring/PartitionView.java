@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The JSON of a {@link PartitionStatus}, under a name such as {@code orders-0}. */
 record PartitionView(long position, long lag, @Nullable Wait waiting) {
-    private static final Set<WaitReason> INTENDED = Set.of(WaitReason.PAUSED, WaitReason.NOT_DUE, WaitReason.RATE_LIMIT);
+    private static final Set<WaitReason> INTENDED =
+            Set.of(WaitReason.PAUSED, WaitReason.NOT_DUE, WaitReason.RATE_LIMIT);
 
     static Map<String, PartitionView> all(List<PartitionStatus> partitions) {
         Map<String, PartitionView> views = new LinkedHashMap<>();

@@ -159,7 +159,7 @@ final class LetterScan {
         String problem;
         if (status == Status.UNKNOWN) {
             problem = "the letter may have been replayed: its entry in the state topic " + settings.stateTopic()
-                    + " is damaged. See acceptLostState()";
+                    + " is damaged. See \"kafka-txn letters accept-lost-state --help\"";
         } else if (origin == null || letter == null) {
             problem = String.valueOf(parsed.problem());
         } else if (LetterHeaders.deadLetterField(record.headers(), LetterHeaders.FOREIGN) != null) {

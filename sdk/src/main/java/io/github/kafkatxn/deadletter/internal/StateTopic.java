@@ -168,8 +168,8 @@ final class StateTopic {
                 "The state topic " + name + " does not have the earlier replays and discards of the group "
                         + settings.group() + ", so letters of " + settings.deadLetterTopic()
                         + " could be replayed twice."
-                        + " If the earlier calls used another state topic, set that one. If the topic was deleted, call"
-                        + " acceptLostState(), and discard the letters that were already replayed");
+                        + " If the earlier calls used another state topic, set that one. If the topic was deleted, run"
+                        + " \"kafka-txn letters accept-lost-state\", and discard the letters that were already replayed");
     }
 
     private void importOffsets() {

@@ -142,8 +142,10 @@ public final class PropertyChecks {
     /**
      * {@return the Kafka property that differs from an unknown name only in case, separators and one typing error} Also
      * ignores the prefixes of Kafka Streams, such as {@code consumer.}.
+     *
+     * @param name the name of a property
      */
-    static Optional<String> intendedName(String name) {
+    public static Optional<String> intendedName(String name) {
         Set<String> known = new TreeSet<>(ProducerConfig.configNames());
         known.addAll(ConsumerConfig.configNames());
         String letters = letters(name.replaceFirst("^(main\\.consumer|consumer|producer)\\.", ""));

@@ -199,7 +199,7 @@ abstract class DeadLettersContract extends KafkaFixture {
 
         assertThatThrownBy(() -> renamed.replay(all()))
                 .hasMessageContaining(former)
-                .hasMessageContaining("acceptLostState");
+                .hasMessageContaining("accept-lost-state");
         renamed.acceptLostState();
 
         assertThat(LetterTopics.values(renamed, all())).containsExactly("old");
