@@ -16,7 +16,11 @@ import io.github.kafkatxn.result.PreflightProblem;
 import io.github.kafkatxn.result.PreflightProblem.Severity;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -75,6 +79,27 @@ class PreflightAndStartTest {
             processor.start();
 
             ProcessorFixture.whileRunning(processor, () -> !kafka.records("out").isEmpty());
+        }
+    }
+
+    /** One broker describes a new topic, and another one does not know it yet. */
+    @Test
+    @WithKafka
+    void theStartWaitsForTheSettingsOfATopicThatCouldLoseRecords(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("in", "dead");
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()))) {
+            var compacted = new NewTopic("retry", 1, (short) 1).configs(Map.of("cleanup.policy", "compact"));
+            admin.createTopics(List.of(compacted)).all().get();
+        }
+        kafka.faults().on(ApiKey.DESCRIBE_CONFIGS).fromClients().once().answerWith(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        try (Processor processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
+                .retryTopic("retry", Duration.ofMinutes(1))
+                .deadLetterTopic("dead")
+                .on(IN, (record, outputs) -> {})
+                .build()) {
+            processor.start();
+
+            assertThat(ProcessorFixture.awaitStop(processor).message()).contains("retry", "cleanup.policy");
         }
     }
 

@@ -6,6 +6,7 @@ import io.github.kafkatxn.internal.topic.TopicFacts;
 import io.github.kafkatxn.result.PreflightProblem.Severity;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
@@ -16,15 +17,19 @@ import org.apache.kafka.common.KafkaException;
 final class LibraryTopicCheck {
     private LibraryTopicCheck() {}
 
-    /** Finds only the errors. These do not depend on the sources of a topic. */
+    /**
+     * Finds only the errors. These do not depend on the sources of a topic. Has no result while a broker does not know
+     * the settings of a topic that another one has described.
+     */
     static void strictNeeds(CheckRun run) {
+        Set<String> existing = run.requiredTopics().values().keySet();
         List<LibraryTopic> strict = run.needs.group().libraryTopics().stream()
-                .filter(topic -> topic.role().isStrict())
+                .filter(topic -> topic.role().isStrict() && existing.contains(topic.name()))
                 .toList();
-        Map<String, TopicFacts> facts = facts(run, strict.stream().map(LibraryTopic::name));
+        var facts = TopicFacts.fetch(
+                run.admin, strict.stream().map(LibraryTopic::name).toList(), run.deadline());
         for (LibraryTopic topic : strict) {
-            Stream.ofNullable(facts.get(topic.name()))
-                    .flatMap(actual -> topic.problems(actual, List.of()).stream())
+            topic.problems(facts.of(topic.name()).get(), List.of()).stream()
                     .filter(problem -> problem.severity() == Severity.ERROR)
                     .forEach(run.findings::add);
         }
