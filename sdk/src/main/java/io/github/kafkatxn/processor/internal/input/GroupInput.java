@@ -100,7 +100,7 @@ public final class GroupInput implements Input {
         this.shared = shared;
         this.backoff = backoff;
         this.detector = detector;
-        this.member = new GroupMembership(lane, consumers);
+        this.member = new GroupMembership(lane, consumers, cluster);
         this.idlePositions = new IdlePositions(lane, shared);
         this.assignment = new GroupAssignment(lane, shared, cluster, detector, member, idlePositions, workers);
         FirstStarts firstStarts = new FirstStarts(lane.settings, cluster);

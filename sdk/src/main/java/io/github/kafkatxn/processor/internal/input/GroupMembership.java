@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.settings.InputTopics;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
@@ -34,20 +35,22 @@ final class GroupMembership {
 
     private final LaneContext lane;
     private final ConsumerFactory consumers;
+    private final AdminQueries cluster;
 
     /** The properties that the lane drops if the coordinator refuses them. Only the thread of the lane uses them. */
     private final Map<String, Object> preferences;
 
-    GroupMembership(LaneContext lane, ConsumerFactory consumers) {
+    GroupMembership(LaneContext lane, ConsumerFactory consumers, AdminQueries cluster) {
         this.lane = lane;
         this.consumers = consumers;
+        this.cluster = cluster;
         this.preferences = new HashMap<>(lane.settings.quickRebalances);
     }
 
     void open(ConsumerRebalanceListener listener, PollLimit limit) throws InterruptedException {
         Map<String, Object> properties = lane.settings.consumerProperties(lane.number);
         if (consumer == null) {
-            ServerAssignor.choose(lane)
+            ServerAssignor.choose(lane, cluster)
                     .ifPresent(name -> preferences.put(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG, name));
         }
         properties.putAll(preferences);

@@ -1,11 +1,9 @@
 package io.github.kafkatxn.processor.internal.input;
 
-import io.github.kafkatxn.internal.admin.ClusterAdmin;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.settings.InputTopics;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -22,12 +20,10 @@ import org.apache.kafka.common.KafkaException;
  * <p>The members need not agree: the coordinator uses the assignor that most of them name.
  */
 final class ServerAssignor {
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
-
     private ServerAssignor() {}
 
     /** {@return the assignor; empty to leave the choice to the application or the brokers} May wait for the brokers. */
-    static Optional<String> choose(LaneContext lane) {
+    static Optional<String> choose(LaneContext lane, AdminQueries cluster) {
         Map<String, Object> given = lane.settings.consumerProperties;
         InputTopics inputs = lane.settings.inputs;
         String protocol = String.valueOf(given.get(ConsumerConfig.GROUP_PROTOCOL_CONFIG));
@@ -35,23 +31,22 @@ final class ServerAssignor {
                 && !given.containsKey(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG);
         boolean readsRetries = !inputs.named().containsAll(inputs.subscription());
         // A pattern can match any number of small topics later.
-        return isOpen && readsRetries && !inputs.hasPatterns() && areLarge(inputs.named(), lane)
+        return isOpen && readsRetries && !inputs.hasPatterns() && areLarge(inputs.named(), lane, cluster)
                 ? Optional.of("range")
                 : Optional.empty();
     }
 
     /** With n topics, {@code range} gives one member up to n partitions more than another: at most an average topic. */
-    private static boolean areLarge(Set<String> topics, LaneContext lane) {
+    private static boolean areLarge(Set<String> topics, LaneContext lane, AdminQueries cluster) {
         long count = topics.size();
         if (count == 1) {
             return true;
         }
-        Map<String, Object> properties =
-                lane.settings.adminProperties(lane.settings.name + "/assignor-" + lane.number, TIMEOUT);
-        try (ClusterAdmin admin = ClusterAdmin.lasting(properties, waited -> lane.isStopping())) {
-            long partitions = admin.topics().describe(topics, Deadline.in(TIMEOUT)).all().get().values().stream()
-                    .mapToLong(topic -> topic.partitions().size())
-                    .sum();
+        try {
+            long partitions =
+                    cluster.admin().topics().describe(topics, cluster.deadline()).all().get().values().stream()
+                            .mapToLong(topic -> topic.partitions().size())
+                            .sum();
             return partitions >= count * count;
         } catch (KafkaException e) {
             ProcessorLog.LOGGER.info(
