@@ -49,7 +49,7 @@ record LoopConsumerSettings(
         topics.forEach(topic -> PropertyChecks.checkTopicName("the input topic", topic));
 
         Map<String, Object> unresolved =
-                Bootstrap.connectionProperties(ConfigVariables.forClient(producer.properties()));
+                Bootstrap.connectionProperties(ConfigVariables.withVariables(producer.properties()));
         // The producer's values of these suit transactions, not fetches.
         unresolved.remove(ConsumerConfig.RETRY_BACKOFF_MS_CONFIG);
         unresolved.remove(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG);

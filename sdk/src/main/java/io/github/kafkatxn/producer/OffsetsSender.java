@@ -59,7 +59,7 @@ final class OffsetsSender {
         this.lateRequests = lateRequests;
         this.listeners = listeners;
         this.internals = internals;
-        this.wire = TransactionalOffsets.of(settings.transactionalId(), settings.clientProperties());
+        this.wire = TransactionalOffsets.of(settings.transactionalId(), settings.properties());
     }
 
     /** {@return whether the offsets can travel beside records, because KafkaProducer does not send them} */

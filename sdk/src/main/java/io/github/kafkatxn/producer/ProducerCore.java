@@ -60,7 +60,7 @@ final class ProducerCore<K, V> {
         this.offsets = new OffsetsSender(settings, client, internals, calls, lateRequests, listeners);
         this.shareAcknowledgements = new ShareAcknowledgementsSender(
                 internals,
-                settings.clientProperties(),
+                settings.properties(),
                 settings.transactionalId(),
                 settings.maxBlock(),
                 cause -> listeners.retry(Operation.SEND_SHARE_ACKNOWLEDGEMENTS, cause));

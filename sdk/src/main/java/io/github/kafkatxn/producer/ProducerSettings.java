@@ -2,6 +2,7 @@ package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.ClientVersion;
 import io.github.kafkatxn.internal.config.ConfigVariables;
+import io.github.kafkatxn.internal.config.LastValues;
 import io.github.kafkatxn.internal.config.Timeouts;
 import io.github.kafkatxn.tracing.RecordHook;
 import io.github.kafkatxn.tracing.internal.Hooks;
@@ -58,6 +59,7 @@ public final class ProducerSettings {
     private final String transactionalId;
     private final Map<String, Object> given;
     private final Map<String, Object> properties;
+    private final LastValues lastValues;
     private final Duration transactionTimeout;
     private final @Nullable Duration givenCallTimeout;
     private final Duration callTimeout;
@@ -69,7 +71,8 @@ public final class ProducerSettings {
     private ProducerSettings(Builder builder, String givenId) {
         Map<String, Object> withId = new HashMap<>(builder.properties);
         withId.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, givenId);
-        Map<String, Object> resolved = ConfigVariables.resolve(withId);
+        this.lastValues = builder.lastValues;
+        Map<String, Object> resolved = lastValues.resolve(withId);
         long block = Timeouts.millis(resolved, ProducerConfig.MAX_BLOCK_MS_CONFIG);
         this.givenCallTimeout = builder.callTimeout;
         this.callTimeout = Objects.requireNonNullElse(
@@ -78,8 +81,8 @@ public final class ProducerSettings {
         this.transactionalId = String.valueOf(resolved.get(ProducerConfig.TRANSACTIONAL_ID_CONFIG))
                 .trim();
         this.given = Map.copyOf(builder.properties);
-        this.properties =
-                ConfigVariables.remember(ProducerProperties.effective(resolved, transactionalId, callTimeout), given);
+        this.properties = ConfigVariables.remember(
+                ProducerProperties.effective(resolved, transactionalId, callTimeout), given, lastValues);
         this.transactionTimeout = ProducerProperties.check(properties, callTimeout);
         this.closeTimeout = builder.closeTimeout;
         this.retry = builder.retry;
@@ -96,6 +99,7 @@ public final class ProducerSettings {
     public Builder toBuilder() {
         Builder builder = new Builder();
         builder.properties.putAll(given);
+        builder.lastValues = lastValues;
         builder.transactionalId = transactionalId;
         builder.callTimeout = givenCallTimeout;
         builder.closeTimeout = closeTimeout;
@@ -142,7 +146,7 @@ public final class ProducerSettings {
         return properties;
     }
 
-    /** {@return the {@link #properties()} for a new client, which resolves the variables of credentials again} */
+    /** {@return the {@link #properties()} for a client that is created now, with the latest credentials} */
     Map<String, Object> clientProperties() {
         return ConfigVariables.forClient(properties);
     }
@@ -182,6 +186,7 @@ public final class ProducerSettings {
         private final Map<String, Object> properties = new LinkedHashMap<>();
         private final Set<TransactionListener> listeners = new LinkedHashSet<>();
         private final Set<RecordHook> hooks = new LinkedHashSet<>();
+        private LastValues lastValues = new LastValues();
         private @Nullable String transactionalId;
         private @Nullable Duration callTimeout;
         private Duration closeTimeout = Duration.ofSeconds(10);

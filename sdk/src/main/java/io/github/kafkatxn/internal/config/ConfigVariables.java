@@ -60,28 +60,46 @@ public final class ConfigVariables {
      *
      * @param resolved the properties with the values
      * @param given the properties of the application
+     * @param lastValues has resolved them
      */
-    public static Map<String, Object> remember(Map<String, Object> resolved, Map<String, Object> given) {
-        return new Resolved(Map.copyOf(resolved), keepInCredentials(resolved, given));
+    public static Map<String, Object> remember(
+            Map<String, Object> resolved, Map<String, Object> given, LastValues lastValues) {
+        Map<String, Object> withVariables = keepInCredentials(resolved, given);
+        return withVariables.equals(resolved)
+                ? withVariables
+                : new Resolved(Map.copyOf(resolved), withVariables, lastValues);
     }
 
     /**
-     * {@return the properties for a new client, as {@link #keepInCredentials} returns them}
+     * {@return the properties for a client that is created now, with the latest credentials of the providers}
      *
      * @param properties the return value of {@link #remember}, such as {@code ProducerSettings.properties()}
      */
     public static Map<String, Object> forClient(Map<String, Object> properties) {
-        return properties instanceof Resolved resolved ? resolved.forClient : properties;
+        return properties instanceof Resolved resolved
+                ? resolved.lastValues.resolve(resolved.withVariables)
+                : properties;
+    }
+
+    /**
+     * {@return the properties as {@link #keepInCredentials} returns them}
+     *
+     * @param properties the return value of {@link #remember}
+     */
+    public static Map<String, Object> withVariables(Map<String, Object> properties) {
+        return properties instanceof Resolved resolved ? resolved.withVariables : properties;
     }
 
     /** Applications and serializers need the values, but other packages of the SDK also need the variables. */
     private static final class Resolved extends AbstractMap<String, Object> {
         private final Map<String, Object> values;
-        private final Map<String, Object> forClient;
+        private final Map<String, Object> withVariables;
+        private final LastValues lastValues;
 
-        Resolved(Map<String, Object> values, Map<String, Object> forClient) {
+        Resolved(Map<String, Object> values, Map<String, Object> withVariables, LastValues lastValues) {
             this.values = values;
-            this.forClient = forClient;
+            this.withVariables = withVariables;
+            this.lastValues = lastValues;
         }
 
         @Override

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.producer.internal;
 
 import io.github.kafkatxn.internal.client.RenewingClient;
+import io.github.kafkatxn.internal.config.ConfigVariables;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.internal.wire.IdleCache;
@@ -53,7 +54,7 @@ public final class TransactionalOffsets {
         IdleCache<String, Uuid> topicIds = new IdleCache<>(maxIdle);
         return new RenewingClient<>(
                 "the connection for the offsets of the producer " + transactionalId,
-                () -> new TransactionalOffsets(producerProperties, maxIdle, topicIds),
+                () -> new TransactionalOffsets(ConfigVariables.forClient(producerProperties), maxIdle, topicIds),
                 offsets -> offsets.connections.metrics(),
                 (offsets, timeout) -> offsets.connections.close(Deadline.in(timeout)));
     }

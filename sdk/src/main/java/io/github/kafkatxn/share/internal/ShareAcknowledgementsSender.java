@@ -3,6 +3,7 @@ package io.github.kafkatxn.share.internal;
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.client.ProducerInternals.Identity;
 import io.github.kafkatxn.internal.client.RenewingClient;
+import io.github.kafkatxn.internal.config.ConfigVariables;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.internal.wire.MissingCapabilityException;
@@ -93,7 +94,7 @@ public final class ShareAcknowledgementsSender {
         this.onRetry = onRetry;
         this.connections = new RenewingClient<>(
                 "the connection for the acknowledgements of the producer " + transactionalId,
-                () -> Connections.open(producerProperties),
+                () -> Connections.open(ConfigVariables.forClient(producerProperties)),
                 Connections::metrics,
                 Connections::close);
     }

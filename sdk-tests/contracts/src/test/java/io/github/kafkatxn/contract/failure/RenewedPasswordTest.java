@@ -10,6 +10,7 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.contract.support.Calls;
 import io.github.kafkatxn.contract.support.KafkaTarget;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
@@ -23,8 +24,10 @@ import io.github.kafkatxn.loop.ShareOutputs;
 import io.github.kafkatxn.loop.TransactionalLoop;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
+import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionPool;
+import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.TxnError;
@@ -37,9 +40,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
@@ -147,6 +153,63 @@ class RenewedPasswordTest extends ShareFixture {
 
         whileRunning(processor, () -> !values(topics.out()).isEmpty());
         assertThat(values(topics.out())).containsExactly("after");
+    }
+
+    /** The provider fails when the lane replaces its refused producer. */
+    @Test
+    void aProcessorOutlastsAFailingProvider() throws IOException {
+        Topics topics = topics(1);
+        CountDownLatch replaced = new CountDownLatch(1);
+        ProcessorListener listener = new ProcessorListener() {
+            @Override
+            public void onProducerRecreated(int lane, String transactionalId, TxnError reason) {
+                replaced.countDown();
+            }
+        };
+        Processor processor =
+                start(builder(Member.CLASSIC, topics).listener(listener).on(topics.input(), topics.copy()));
+        cluster.produce(topics.in(), "key", "before");
+        whileRunning(processor, () -> !values(topics.out()).isEmpty());
+
+        Files.delete(file);
+        cluster.faults().on(ApiKey.PRODUCE).fromClients().once().closeBeforeHandling();
+        cluster.faults()
+                .on(ApiKey.SASL_AUTHENTICATE)
+                .where(
+                        SaslAuthenticateRequestData.class,
+                        login -> new String(login.authBytes(), UTF_8).endsWith("old-secret"))
+                .once()
+                .answerWith(Errors.SASL_AUTHENTICATION_FAILED);
+        cluster.produce(topics.in(), "key", "during");
+
+        whileRunning(
+                processor,
+                () -> replaced.getCount() == 0 && values(topics.out()).size() >= 2);
+        assertThat(values(topics.out())).containsExactly("before", "during");
+    }
+
+    @Test
+    void aProducerKeepsTheLastCredentialsOfAFailingProvider() throws IOException {
+        Topics topics = topics(1);
+        ProducerSettings settings = producerSettings();
+        write("new");
+        var unused = settings.toBuilder().build();
+        refuseOldLogin();
+        Files.delete(file);
+
+        try (var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
+            var transaction = producer.init().orElseThrow().beginTransaction().orElseThrow();
+            var offsets = Map.of(new TopicPartition(topics.in(), 0), new OffsetAndMetadata(0));
+            var sent = transaction.send(new ProducerRecord<>(topics.out(), "value"));
+            transaction
+                    .sendOffsetsToTransaction(offsets, Calls.groupMetadata(topics.group(), -1, ""))
+                    .orElseThrow();
+            transaction.commit().orElseThrow();
+            assertThat(sent).isDone();
+        }
+
+        eventually("the record")
+                .untilAsserted(() -> assertThat(values(topics.out())).containsExactly("value"));
     }
 
     /** The file is renewed only after the first refusals. The application looks at no result. */
