@@ -3,10 +3,30 @@ package io.github.kafkatxn.processor.internal.commit;
 import io.github.kafkatxn.internal.record.RecordParts;
 import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
 import io.github.kafkatxn.processor.internal.core.CommitFact;
+import io.github.kafkatxn.processor.internal.core.CommitFact.PartitionCounts;
+import io.github.kafkatxn.processor.internal.core.CommitFact.Pause;
+import io.github.kafkatxn.processor.internal.core.CommitFact.Undelivered;
+import io.github.kafkatxn.processor.internal.core.CommitFact.Usable;
+import io.github.kafkatxn.processor.internal.core.CommitFact.Violations;
 import io.github.kafkatxn.processor.internal.core.CommitProtocol;
 import io.github.kafkatxn.processor.internal.core.CommitRules;
 import io.github.kafkatxn.processor.internal.core.CommitStep;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Ask;
+import io.github.kafkatxn.processor.internal.core.CommitStep.AskProbedBroker;
+import io.github.kafkatxn.processor.internal.core.CommitStep.AwaitMarkers;
+import io.github.kafkatxn.processor.internal.core.CommitStep.BackOff;
+import io.github.kafkatxn.processor.internal.core.CommitStep.CheckLimits;
+import io.github.kafkatxn.processor.internal.core.CommitStep.CompleteInput;
+import io.github.kafkatxn.processor.internal.core.CommitStep.CountPartitions;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Examine;
+import io.github.kafkatxn.processor.internal.core.CommitStep.GiveUp;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Probe;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Replace;
+import io.github.kafkatxn.processor.internal.core.CommitStep.ReportFailure;
+import io.github.kafkatxn.processor.internal.core.CommitStep.ReportOutputs;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Stop;
 import io.github.kafkatxn.processor.internal.core.DuplicateName;
+import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.core.ProducerView;
 import io.github.kafkatxn.processor.internal.core.TransactionContents;
 import io.github.kafkatxn.processor.internal.shell.InputCommits;
@@ -20,6 +40,7 @@ import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
@@ -96,7 +117,7 @@ public final class CommitLoop {
     }
 
     /** One transaction. At the end it is committed, the core has its records back, or the commits have ended. */
-    private final class Run {
+    private final class Run implements CommitStep.Actions {
         private final CommitProtocol protocol;
         private final TransactionContents contents;
         private final OutputSender sender;
@@ -122,7 +143,7 @@ public final class CommitLoop {
             CommitStep step;
             do {
                 step = shared.awaitStep(protocol, fact);
-                fact = carryOut(step);
+                fact = step.carryOut(this);
             } while (!step.isLast());
         }
 
@@ -130,48 +151,6 @@ public final class CommitLoop {
             producer.sentTo(sender.topics);
             noteUnansweredOffsets();
             return new CommitFact.Flushed(sender.flushBegan, sender.touchedPartitions(), producer.throttle());
-        }
-
-        private CommitFact carryOut(CommitStep step) throws InterruptedException {
-            return switch (step) {
-                case ADD_INPUT -> addInput();
-                case COMMIT -> commit();
-                case ABORT -> new CommitFact.Usable(open().abort().isSuccess());
-                case REPLACE ->
-                    new CommitFact.Usable(
-                            protocol.awaitsMarkers()
-                                    ? producer.replaceBetweenTransactions(protocol.reason())
-                                    : producer.replace(protocol.reason()));
-                case ASK -> ask(null);
-                case PROBE -> probe();
-                case ASK_PROBED_BROKER -> ask(probed);
-                case EXAMINE -> examine();
-                case COUNT_PARTITIONS -> questions.countPartitions(protocol.outputs());
-                case CHECK_LIMITS -> questions.checkLimits(protocol.outputs());
-                case REPORT_OUTPUTS -> done(() -> protocol.outputs().findings().forEach(reports::found));
-                case REPORT_FAILURE -> {
-                    Duration pause = backoff.backoffAfter(protocol.reason());
-                    reports.failed(protocol, sender.topics, pause);
-                    yield new CommitFact.Pause(pause);
-                }
-                case BACK_OFF -> {
-                    backoff.waitBeforeRetry(protocol.reason());
-                    yield CommitFact.DONE;
-                }
-                case STOP -> done(() -> lane.stop(protocol.stopReason()));
-                case COMPLETE_INPUT ->
-                    done(() -> {
-                        reports.settled(contents, protocol);
-                        input.committed(contents);
-                    });
-                case COMMITTED ->
-                    done(() -> {
-                        backoff.committed(contents);
-                        reports.committed(contents);
-                    });
-                case GIVE_UP -> done(() -> reports.gaveUp(protocol));
-                case SEND_AGAIN, WAIT -> CommitFact.DONE;
-            };
         }
 
         private @Nullable TxnError beginTransaction() {
@@ -185,7 +164,8 @@ public final class CommitLoop {
             return Objects.requireNonNull(transaction);
         }
 
-        private CommitFact addInput() throws InterruptedException {
+        @Override
+        public CommitFact addInput() throws InterruptedException {
             TxnError error = input.addToTransaction(open(), contents);
             noteUnansweredOffsets();
             return error == null ? CommitFact.DONE : failed(error);
@@ -197,7 +177,8 @@ public final class CommitLoop {
             }
         }
 
-        private CommitFact commit() {
+        @Override
+        public CommitFact commit() {
             TxnError error = open().commit().error().orElse(null);
             return error != null
                     ? failed(error)
@@ -207,27 +188,104 @@ public final class CommitLoop {
                             .isPresent());
         }
 
-        private CommitFact ask(@Nullable Node broker) throws InterruptedException {
+        @Override
+        public Usable abort() {
+            return new Usable(open().abort().isSuccess());
+        }
+
+        @Override
+        public Usable replace(Replace step) throws InterruptedException {
+            return new Usable(producer.replace(step.reason()));
+        }
+
+        @Override
+        public Usable awaitMarkers(AwaitMarkers step) throws InterruptedException {
+            return new Usable(producer.replaceBetweenTransactions(step.reason()));
+        }
+
+        @Override
+        public CommitFact ask(Ask step) throws InterruptedException {
+            return askBroker(step.partitions(), null);
+        }
+
+        @Override
+        public CommitFact askProbedBroker(AskProbedBroker step) throws InterruptedException {
+            return askBroker(step.partitions(), probed);
+        }
+
+        private CommitFact askBroker(List<PartitionQueue> partitions, @Nullable Node broker)
+                throws InterruptedException {
             try {
-                return input.ask(contents, protocol.witnesses(), broker);
+                return input.ask(contents, partitions, broker);
             } catch (KafkaException e) {
                 return failed(ErrorClassifier.classify(Operation.POLL, e, Condition.USABLE));
             }
         }
 
-        private CommitFact probe() {
+        @Override
+        public CommitFact probe(Probe step) {
             TxnError error = beginTransaction();
             if (error == null) {
-                error = input.addProbe(open(), contents, protocol.witnesses());
+                error = input.addProbe(open(), contents, step.partitions());
             }
             probed = producer.offsetRequests.coordinator();
             return error == null ? CommitFact.DONE : failed(error);
         }
 
-        private CommitFact examine() throws InterruptedException {
-            reports.settled(contents, protocol);
-            input.notCommitted(contents, protocol.reason());
+        @Override
+        public void backOff(BackOff step) throws InterruptedException {
+            backoff.waitBeforeRetry(step.reason());
+        }
+
+        @Override
+        public void stop(Stop step) {
+            lane.stop(step.reason());
+        }
+
+        @Override
+        public void completeInput(CompleteInput step) {
+            reports.settled(contents, step.ending());
+            input.committed(contents);
+        }
+
+        @Override
+        public Undelivered examine(Examine step) throws InterruptedException {
+            reports.settled(contents, step.ending());
+            input.notCommitted(contents, step.reason());
             return sender.undelivered();
+        }
+
+        @Override
+        public PartitionCounts countPartitions(CountPartitions step) {
+            return questions.countPartitions(step);
+        }
+
+        @Override
+        public Violations checkLimits(CheckLimits step) {
+            return questions.checkLimits(step);
+        }
+
+        @Override
+        public void reportOutputs(ReportOutputs step) {
+            step.findings().forEach(reports::found);
+        }
+
+        @Override
+        public Pause reportFailure(ReportFailure step) throws InterruptedException {
+            Duration pause = backoff.backoffAfter(step.reason());
+            reports.failed(step, contents, sender.topics, pause);
+            return new Pause(pause);
+        }
+
+        @Override
+        public void reportCommit() {
+            backoff.committed(contents);
+            reports.committed(contents);
+        }
+
+        @Override
+        public void giveUp(GiveUp step) {
+            reports.gaveUp(step);
         }
 
         private CommitFact failed(TxnError error) {
@@ -236,10 +294,5 @@ public final class CommitLoop {
                     backoff.isPermanent(error),
                     RecordParts.hasSplitBatches(producer.current().metrics()));
         }
-    }
-
-    private static CommitFact done(Runnable step) {
-        step.run();
-        return CommitFact.DONE;
     }
 }

@@ -4,7 +4,9 @@ import io.github.kafkatxn.processor.Guarantee;
 import io.github.kafkatxn.processor.ProcessorListener.Settlement;
 import io.github.kafkatxn.processor.internal.cluster.ClusterCheck;
 import io.github.kafkatxn.processor.internal.core.CommitOutcome;
-import io.github.kafkatxn.processor.internal.core.CommitProtocol;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Ending;
+import io.github.kafkatxn.processor.internal.core.CommitStep.GiveUp;
+import io.github.kafkatxn.processor.internal.core.CommitStep.ReportFailure;
 import io.github.kafkatxn.processor.internal.core.OutputFinding;
 import io.github.kafkatxn.processor.internal.core.TransactionContents;
 import io.github.kafkatxn.processor.internal.shell.BatchLog;
@@ -39,11 +41,11 @@ public final class CommitReports {
     }
 
     /** Reports the outcome of a commit that the coordinator has not confirmed at once. */
-    void settled(TransactionContents contents, CommitProtocol protocol) {
-        CommitOutcome outcome = protocol.outcome();
+    void settled(TransactionContents contents, Ending ending) {
+        CommitOutcome outcome = ending.outcome();
         if (outcome == CommitOutcome.COMMITTED_ON_RETRY) {
             notifySettled(Settlement.COMMITTED_ON_RETRY);
-        } else if (protocol.wasInDoubt() && outcome != null) {
+        } else if (ending.wasInDoubt() && outcome != null) {
             doubtEnded(contents, outcome);
         } else if (outcome == CommitOutcome.COMMITTED) {
             LOG.warn(
@@ -106,9 +108,9 @@ public final class CommitReports {
     }
 
     /** Reports a transaction that has failed because of the Kafka cluster. */
-    void failed(CommitProtocol protocol, Set<String> topics, Duration pause) {
-        TxnError error = protocol.reason();
-        int records = protocol.transaction().records().size();
+    void failed(ReportFailure step, TransactionContents contents, Set<String> topics, Duration pause) {
+        TxnError error = step.reason();
+        int records = contents.records().size();
         if (!lane.isStopping()) {
             LOG.warn(
                     "{}: a transaction with {}{} {}; {}. Reason: {}",
@@ -116,38 +118,37 @@ public final class CommitReports {
                     records == 0 ? "only offsets" : records + " input record" + (records == 1 ? "" : "s"),
                     topics.isEmpty() ? "" : " and outputs for " + topics,
                     error.inDoubt() ? "may have been committed" : "was not committed",
-                    whatFollows(protocol, error, pause),
+                    whatFollows(step, contents, pause),
                     error.description());
         }
         lane.notifyListeners(listener -> listener.onTransactionRetry(lane.number, error, records));
     }
 
-    private String whatFollows(CommitProtocol protocol, TxnError error, Duration pause) {
-        TransactionContents contents = protocol.transaction();
+    private String whatFollows(ReportFailure step, TransactionContents contents, Duration pause) {
         boolean lost = !contents.partitions().isEmpty()
                 && contents.partitions().stream().allMatch(shared::isLost);
         if (lane.settings.hasLedger() && !lost) {
             return "sending the outputs again that the ledger does not show as committed";
         }
         if (lane.settings.shareGroup
-                && (lost || (error.inDoubt() && check.guarantee().orElseThrow() == Guarantee.EXACTLY_ONCE))) {
+                && (lost || (step.reason().inDoubt() && check.guarantee().orElseThrow() == Guarantee.EXACTLY_ONCE))) {
             return "the group can deliver its records again";
         }
         if (lost) {
             return "the next owners of its partitions continue at the committed offsets";
         }
-        boolean sameOutputs =
-                !contents.records().isEmpty() && !protocol.outputs().hasDiscardedOutputs();
+        boolean sameOutputs = !contents.records().isEmpty() && !step.hasDiscardedOutputs();
         return (sameOutputs ? "sending its outputs" : "trying") + " again in " + pause.toMillis() + " ms";
     }
 
-    void gaveUp(CommitProtocol protocol) {
-        if (protocol.hasEndedCommits() && !protocol.reason().inDoubt()) {
+    void gaveUp(GiveUp step) {
+        TxnError reason = step.reason();
+        if (reason != null && !reason.inDoubt()) {
             LOG.warn(
                     "{}: a transaction was not committed during the stop. Another instance or the next start"
                             + " processes its input again. Reason: {}",
                     lane,
-                    protocol.reason().description());
+                    reason.description());
         }
     }
 }

@@ -179,7 +179,7 @@ final class OutputSender {
         }
     }
 
-    CommitFact undelivered() {
+    CommitFact.Undelivered undelivered() {
         return new CommitFact.Undelivered(List.copyOf(failedOutputs), failedRecord, hasDeliveredOutput);
     }
 

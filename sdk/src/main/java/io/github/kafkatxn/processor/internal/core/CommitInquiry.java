@@ -7,6 +7,13 @@ import io.github.kafkatxn.processor.internal.core.CommitFact.Offsets;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Settled;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Usable;
 import io.github.kafkatxn.processor.internal.core.CommitRules.Evidence;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Abort;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Ask;
+import io.github.kafkatxn.processor.internal.core.CommitStep.AskProbedBroker;
+import io.github.kafkatxn.processor.internal.core.CommitStep.BackOff;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Probe;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Replace;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Stop;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
@@ -31,12 +38,22 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  */
 final class CommitInquiry {
+    private enum Stage {
+        BEGINNING,
+        ABORTING,
+        REPLACING,
+        ASKING,
+        PROBING,
+        BACKING_OFF,
+        STOPPING
+    }
+
     /** After this many, the group has lost offsets, and no later answer can show the outcome. */
     private static final int MAX_CONTRADICTIONS = 3;
 
     private final TransactionContents transaction;
     private final Evidence evidence;
-    private CommitStep step = CommitStep.WAIT;
+    private Stage stage = Stage.BEGINNING;
     private boolean stopping;
 
     /** Whether a broker has acknowledged a probe since the last failure. */
@@ -51,12 +68,10 @@ final class CommitInquiry {
     boolean usable;
 
     /** The last failure. */
-    TxnError error;
+    private TxnError error;
 
-    @Nullable
-    StopReason stopReason;
-
-    List<PartitionQueue> witnesses = List.of();
+    /** The partitions of the last question. */
+    private List<PartitionQueue> asked = List.of();
 
     /** Null until the inquiry has ended. */
     @Nullable
@@ -69,46 +84,45 @@ final class CommitInquiry {
         this.usable = usable;
     }
 
-    /** {@return the next step; it has no meaning once there is an {@link #outcome}} */
+    /** {@return the next step, or null once there is an {@link #outcome}} */
+    @Nullable
     CommitStep next(CommitFact fact, boolean isStopping) {
         stopping = isStopping;
-        step = switch (step) {
-            case WAIT -> proceed();
-            case ABORT -> {
+        return switch (stage) {
+            case BEGINNING -> proceed();
+            case ABORTING -> {
                 usable = ((Usable) fact).usable();
                 yield proceed();
             }
-            case REPLACE -> {
+            case REPLACING -> {
                 usable = ((Usable) fact).usable();
                 yield usable ? proceed() : end(CommitOutcome.UNANSWERED);
             }
-            case ASK, ASK_PROBED_BROKER -> answered(fact);
-            case PROBE -> probeEnded(fact);
-            case BACK_OFF -> stopping ? end(CommitOutcome.UNANSWERED) : proceed();
-            case STOP -> end(CommitOutcome.UNANSWERED);
-            default -> throw new IllegalStateException("an inquiry has no step " + step);
+            case ASKING -> answered(fact);
+            case PROBING -> probeEnded(fact);
+            case BACKING_OFF -> stopping ? end(CommitOutcome.UNANSWERED) : proceed();
+            case STOPPING -> end(CommitOutcome.UNANSWERED);
         };
-        return step;
     }
 
-    private CommitStep proceed() {
+    private @Nullable CommitStep proceed() {
         if (!usable) {
-            return stopping ? end(CommitOutcome.UNANSWERED) : CommitStep.REPLACE;
+            return stopping ? end(CommitOutcome.UNANSWERED) : move(Stage.REPLACING, new Replace(error));
         }
         if (mustBackOff) {
             mustBackOff = false;
-            return CommitStep.BACK_OFF;
+            return move(Stage.BACKING_OFF, new BackOff(error));
         }
         if (evidence != Evidence.OFFSETS) {
-            return CommitStep.ASK;
+            return move(Stage.ASKING, new Ask(asked));
         }
-        witnesses = transaction.witnesses();
-        return witnesses.isEmpty()
+        asked = transaction.witnesses();
+        return asked.isEmpty()
                 ? end(CommitOutcome.TAKEN_OVER)
-                : probed ? CommitStep.ASK_PROBED_BROKER : CommitStep.ASK;
+                : move(Stage.ASKING, probed ? new AskProbedBroker(asked) : new Ask(asked));
     }
 
-    private CommitStep answered(CommitFact fact) {
+    private @Nullable CommitStep answered(CommitFact fact) {
         if (fact instanceof Settled settled) {
             return end(settled.outcome());
         }
@@ -117,7 +131,7 @@ final class CommitInquiry {
             return proceed();
         }
         // The new owner of a lost partition may have committed the same offset meanwhile.
-        if (!witnesses.equals(transaction.witnesses())) {
+        if (!asked.equals(transaction.witnesses())) {
             return proceed();
         }
         Map<TopicPartition, OffsetAndMetadata> committed = ((Offsets) fact).committed();
@@ -129,9 +143,9 @@ final class CommitInquiry {
             return end(CommitOutcome.NOT_COMMITTED);
         }
         if (!probed) {
-            return CommitStep.PROBE;
+            return move(Stage.PROBING, new Probe(asked));
         }
-        for (PartitionQueue queue : witnesses) {
+        for (PartitionQueue queue : asked) {
             OffsetAndMetadata ofGroup = committed.get(queue.partition);
             if ((ofGroup == null ? -1 : ofGroup.offset()) < queue.progress().committed()) {
                 return contradicted(queue, ofGroup);
@@ -141,7 +155,7 @@ final class CommitInquiry {
     }
 
     /** A broker that lacks an earlier commit of this lane may lack this one too. */
-    private CommitStep contradicted(PartitionQueue queue, @Nullable OffsetAndMetadata ofGroup) {
+    private @Nullable CommitStep contradicted(PartitionQueue queue, @Nullable OffsetAndMetadata ofGroup) {
         String problem = "group coordinator reports " + (ofGroup == null ? "no offset" : "offset " + ofGroup.offset())
                 + " for " + queue + ", although this processor has committed offset "
                 + queue.progress().committed();
@@ -150,15 +164,15 @@ final class CommitInquiry {
                     Operation.POLL, new NotCoordinatorException("the " + problem), Condition.USABLE));
             return proceed();
         }
-        stopReason = StopReasons.of(
+        StopReason stopReason = StopReasons.of(
                 Kind.GAVE_UP,
                 "Cannot tell whether a transaction was committed: the " + problem + ". The brokers have lost"
                         + " offsets, for example in an unclean leader election. Compare the outputs with the input, and"
                         + " set the offsets of the group before the next start");
-        return CommitStep.STOP;
+        return move(Stage.STOPPING, new Stop(stopReason));
     }
 
-    private CommitStep probeEnded(CommitFact fact) {
+    private @Nullable CommitStep probeEnded(CommitFact fact) {
         probed = true;
         if (fact instanceof Failed failed) {
             failed(failed.error());
@@ -167,7 +181,7 @@ final class CommitInquiry {
                 return proceed();
             }
         }
-        return CommitStep.ABORT;
+        return move(Stage.ABORTING, new Abort());
     }
 
     private void failed(TxnError failure) {
@@ -176,8 +190,13 @@ final class CommitInquiry {
         mustBackOff = true;
     }
 
-    private CommitStep end(CommitOutcome found) {
+    private @Nullable CommitStep end(CommitOutcome found) {
         outcome = found;
-        return CommitStep.WAIT;
+        return null;
+    }
+
+    private CommitStep move(Stage next, CommitStep step) {
+        stage = next;
+        return step;
     }
 }

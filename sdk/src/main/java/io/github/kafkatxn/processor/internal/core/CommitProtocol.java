@@ -6,13 +6,26 @@ import io.github.kafkatxn.processor.internal.core.CommitFact.Failed;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Flushed;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Pause;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Usable;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Abort;
+import io.github.kafkatxn.processor.internal.core.CommitStep.AddInput;
+import io.github.kafkatxn.processor.internal.core.CommitStep.AwaitMarkers;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Commit;
+import io.github.kafkatxn.processor.internal.core.CommitStep.CompleteInput;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Ending;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Examine;
+import io.github.kafkatxn.processor.internal.core.CommitStep.GiveUp;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Replace;
+import io.github.kafkatxn.processor.internal.core.CommitStep.ReportCommit;
+import io.github.kafkatxn.processor.internal.core.CommitStep.ReportFailure;
+import io.github.kafkatxn.processor.internal.core.CommitStep.SendAgain;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Stop;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Wait;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.internal.ErrorBuilder;
-import java.util.List;
 import java.util.Objects;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -20,14 +33,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides how one transaction ends, after its producer has sent the outputs. It receives a {@link CommitFact}, and
- * returns the next {@link CommitStep}. Only the producer of the transaction calls the getters.
+ * returns the next {@link CommitStep}.
  *
  * <pre>
- * hand over ─> add input ─> commit ─┬─────────────────────> await markers ─> COMMITTED
+ * hand over ─> add input ─> commit ─┬─────────────────────> await markers ─> report commit
  *     │            │                ├─ in doubt ─────────┐       ^
  *     │            │                └─ refused ─> abort ─┴─> inquiry
  *     v            v                                             v
- *   abort ──────────────────────────────────────────────────> examine ─> SEND_AGAIN, or GIVE_UP in a stop
+ *   abort ──────────────────────────────────────────────────> examine ─> send again, or give up in a stop
  * </pre>
  *
  * <p>The client repeats requests by itself, so even a refusal may follow a commit whose response was lost.
@@ -77,8 +90,6 @@ public final class CommitProtocol {
     private @Nullable CommitInquiry inquiry;
     private @Nullable OutputInquiry outputs;
     private @Nullable CommitOutcome outcome;
-    private @Nullable StopReason stopReason;
-    private boolean endedCommits;
 
     /**
      * Creates the decisions for a transaction that has just begun. All transactions of a producer share the detector.
@@ -89,6 +100,10 @@ public final class CommitProtocol {
         this.transaction = transaction;
         this.rules = rules;
         this.duplicateName = duplicateName;
+    }
+
+    public TransactionContents transaction() {
+        return transaction;
     }
 
     /**
@@ -114,7 +129,7 @@ public final class CommitProtocol {
             case REPORTING -> reported((Pause) fact);
             case REPLACING_FIRST -> replacedFirst((Usable) fact);
             case RETURNING_RECORDS -> returnRecords();
-            case REPLACING_LAST -> ((Usable) fact).usable() ? move(Stage.ENDED, CommitStep.SEND_AGAIN) : endCommits();
+            case REPLACING_LAST -> ((Usable) fact).usable() ? move(Stage.ENDED, new SendAgain()) : endCommits(null);
             case GIVING_UP -> giveUp();
             case ENDED -> throw new IllegalStateException("the transaction has ended");
         };
@@ -132,18 +147,18 @@ public final class CommitProtocol {
 
     private CommitStep handOver() {
         if (core.waitsToHandOver(transaction.producer)) {
-            return move(Stage.HANDING_OVER, CommitStep.WAIT);
+            return move(Stage.HANDING_OVER, new Wait());
         }
         if (!core.handOver(transaction, flushBegan, flushEnded)) {
             return abort();
         }
-        return transaction.hasEarlyOffsets ? beginCommit() : move(Stage.ADDING_INPUT, CommitStep.ADD_INPUT);
+        return transaction.hasEarlyOffsets ? beginCommit() : move(Stage.ADDING_INPUT, new AddInput());
     }
 
     private CommitStep beginCommit() {
         commitBegan = now;
         commitWasSent = true;
-        return move(Stage.COMMITTING, CommitStep.COMMIT);
+        return move(Stage.COMMITTING, new Commit());
     }
 
     private CommitStep commitFailed(Failed failed) {
@@ -153,7 +168,7 @@ public final class CommitProtocol {
                 && !stopping
                 && now - commitBegan < transaction.timeout) {
             failure = failed;
-            return CommitStep.COMMIT;
+            return new Commit();
         }
         core.inDoubt(transaction);
         return failed(failed);
@@ -168,7 +183,15 @@ public final class CommitProtocol {
         if (committed.hasOwnConnection()) {
             core.roundTrip(now - commitBegan);
         }
-        return transaction.offsetsMayArriveLate ? move(Stage.AWAITING_MARKERS, CommitStep.REPLACE) : completeInput();
+        return transaction.offsetsMayArriveLate ? awaitMarkers() : completeInput();
+    }
+
+    private CommitStep awaitMarkers() {
+        TxnError reason = ErrorClassifier.classify(
+                Operation.SEND_OFFSETS,
+                new TimeoutException("a request with the offsets of a committed transaction had no response"),
+                Condition.UNUSABLE);
+        return move(Stage.AWAITING_MARKERS, new AwaitMarkers(reason));
     }
 
     private CommitStep markersAwaited(Usable replacement) {
@@ -180,20 +203,20 @@ public final class CommitProtocol {
 
     /** The input comes first. When the core has no more records, a stopping lane closes its share consumer. */
     private CommitStep completeInput() {
-        return move(Stage.COMPLETING_INPUT, CommitStep.COMPLETE_INPUT);
+        return move(Stage.COMPLETING_INPUT, new CompleteInput(ending()));
     }
 
     private CommitStep complete() {
         core.committed(transaction, now);
-        return move(Stage.ENDED, CommitStep.COMMITTED);
+        return move(Stage.ENDED, new ReportCommit());
     }
 
     // After a failure: end the transaction, and find out how it has ended
 
     private CommitStep failed(Failed failed) {
         failure = failed;
-        stopReason = duplicateName.after(transaction, failed.error(), now);
-        return stopReason != null ? move(Stage.STOPPING_FOR_NAME, CommitStep.STOP) : endTransaction();
+        StopReason stopReason = duplicateName.after(transaction, failed.error(), now);
+        return stopReason != null ? move(Stage.STOPPING_FOR_NAME, new Stop(stopReason)) : endTransaction();
     }
 
     private CommitStep endTransaction() {
@@ -210,7 +233,7 @@ public final class CommitProtocol {
     }
 
     private CommitStep abort() {
-        return move(Stage.ABORTING, CommitStep.ABORT);
+        return move(Stage.ABORTING, new Abort());
     }
 
     private CommitStep aborted(boolean succeeded) {
@@ -224,8 +247,7 @@ public final class CommitProtocol {
             return examine();
         }
         if (!usable && isPermanent()) {
-            stopReason = StopReasons.of(cause());
-            return move(Stage.STOPPING_FOR_REFUSAL, CommitStep.STOP);
+            return move(Stage.STOPPING_FOR_REFUSAL, new Stop(StopReasons.of(cause())));
         }
         return beginInquiry();
     }
@@ -256,8 +278,7 @@ public final class CommitProtocol {
         CommitInquiry current = Objects.requireNonNull(inquiry);
         CommitStep step = current.next(fact, stopping);
         usable = current.usable;
-        stopReason = current.stopReason;
-        return current.outcome == null ? move(Stage.INQUIRING, step) : inquiryEnded(current.outcome);
+        return step != null ? move(Stage.INQUIRING, step) : inquiryEnded(Objects.requireNonNull(current.outcome));
     }
 
     private CommitStep inquiryEnded(CommitOutcome found) {
@@ -269,16 +290,18 @@ public final class CommitProtocol {
 
     private CommitStep examine() {
         outputs = new OutputInquiry(core, transaction, symptom, cause().cause());
-        return move(Stage.EXAMINING, CommitStep.EXAMINE);
+        return move(Stage.EXAMINING, new Examine(ending(), reason()));
     }
 
     private CommitStep examineOutputs(CommitFact fact) {
-        CommitStep step = outputs().next(fact, now);
-        stopReason = outputs().stopReason;
+        OutputInquiry current = Objects.requireNonNull(outputs);
+        CommitStep step = current.next(fact, now);
         if (step != null) {
             return step;
         }
-        return failure == null || outputs().rejected ? resendAt(now) : move(Stage.REPORTING, CommitStep.REPORT_FAILURE);
+        return failure == null || current.rejected
+                ? resendAt(now)
+                : move(Stage.REPORTING, new ReportFailure(reason(), current.hasDiscardedOutputs()));
     }
 
     private CommitStep reported(Pause pause) {
@@ -297,7 +320,7 @@ public final class CommitProtocol {
         }
         // The previous transaction may be in doubt. Its question waits until no open transaction has offsets.
         return !usable && transaction.hasEarlyOffsets
-                ? move(Stage.REPLACING_FIRST, CommitStep.REPLACE)
+                ? move(Stage.REPLACING_FIRST, new Replace(reason()))
                 : returnRecords();
     }
 
@@ -308,27 +331,26 @@ public final class CommitProtocol {
 
     private CommitStep returnRecords() {
         if (core.waitsForPrevious(transaction.producer)) {
-            return move(Stage.RETURNING_RECORDS, CommitStep.WAIT);
+            return move(Stage.RETURNING_RECORDS, new Wait());
         }
         core.notCommitted(transaction.producer, retryAt);
         if (usable) {
-            return move(Stage.ENDED, CommitStep.SEND_AGAIN);
+            return move(Stage.ENDED, new SendAgain());
         }
-        return stopping ? endCommits() : move(Stage.REPLACING_LAST, CommitStep.REPLACE);
+        return stopping ? endCommits(null) : move(Stage.REPLACING_LAST, new Replace(reason()));
     }
 
     /** The previous transaction may still commit. The other producer must not send the records of this one again. */
     private CommitStep giveUp() {
         if (core.waitsForPrevious(transaction.producer)) {
-            return move(Stage.GIVING_UP, CommitStep.WAIT);
+            return move(Stage.GIVING_UP, new Wait());
         }
-        endedCommits = core.commits() && !isPermanent();
-        return endCommits();
+        return endCommits(core.commits() && failure != null && !isPermanent() ? reason() : null);
     }
 
-    private CommitStep endCommits() {
+    private CommitStep endCommits(@Nullable TxnError temporaryFailure) {
         core.endCommits();
-        return move(Stage.ENDED, CommitStep.GIVE_UP);
+        return move(Stage.ENDED, new GiveUp(temporaryFailure));
     }
 
     private CommitStep move(Stage next, CommitStep step) {
@@ -349,57 +371,11 @@ public final class CommitProtocol {
                         Condition.USABLE);
     }
 
-    // The arguments of the steps
-
-    public TransactionContents transaction() {
-        return transaction;
-    }
-
-    /** {@return why the last step is necessary} It is in doubt only if the transaction may have been committed. */
-    public TxnError reason() {
-        if (stage == Stage.INQUIRING) {
-            return Objects.requireNonNull(inquiry).error;
-        }
-        if (stage == Stage.AWAITING_MARKERS) {
-            return ErrorClassifier.classify(
-                    Operation.SEND_OFFSETS,
-                    new TimeoutException("a request with the offsets of a committed transaction had no response"),
-                    Condition.UNUSABLE);
-        }
+    private TxnError reason() {
         return outcome == CommitOutcome.NOT_COMMITTED ? ErrorBuilder.notCommitted(cause()) : cause();
     }
 
-    /** {@return whether the producer is replaced although nothing has failed} */
-    public boolean awaitsMarkers() {
-        return stage == Stage.AWAITING_MARKERS;
-    }
-
-    /** {@return whether the first error has left the commit in doubt, in contrast to a refusal} */
-    public boolean wasInDoubt() {
-        return failure != null && failure.error().inDoubt();
-    }
-
-    /** {@return null if the commit was confirmed at once, or was certainly not made} */
-    public @Nullable CommitOutcome outcome() {
-        return outcome;
-    }
-
-    /** {@return the partitions whose offsets the lane asks for, or probes} */
-    public List<PartitionQueue> witnesses() {
-        return Objects.requireNonNull(inquiry).witnesses;
-    }
-
-    /** {@return the arguments of the steps that follow {@link CommitStep#EXAMINE}} */
-    public OutputInquiry outputs() {
-        return Objects.requireNonNull(outputs);
-    }
-
-    public StopReason stopReason() {
-        return Objects.requireNonNull(stopReason);
-    }
-
-    /** {@return whether a temporary failure of this transaction has ended the commits of a stopping lane} */
-    public boolean hasEndedCommits() {
-        return endedCommits && failure != null;
+    private Ending ending() {
+        return new Ending(outcome, failure != null && failure.error().inDoubt());
     }
 }

@@ -6,6 +6,10 @@ import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.internal.core.CommitFact.PartitionCounts;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Undelivered;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Violations;
+import io.github.kafkatxn.processor.internal.core.CommitStep.CheckLimits;
+import io.github.kafkatxn.processor.internal.core.CommitStep.CountPartitions;
+import io.github.kafkatxn.processor.internal.core.CommitStep.ReportOutputs;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Stop;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -30,7 +34,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If no record is certain, the {@link Pace} falls until the producers send each record alone.
  */
-public final class OutputInquiry {
+final class OutputInquiry {
+    private enum Stage {
+        EXAMINING,
+        COUNTING_PARTITIONS,
+        CHECKING_LIMITS,
+        STOPPING,
+        REPORTING
+    }
+
     private final ProducerView core;
     private final TransactionContents transaction;
     private final Pace.@Nullable Symptom slow;
@@ -40,20 +52,16 @@ public final class OutputInquiry {
     private final Map<String, BufferedRecord> firstTimeouts = new LinkedHashMap<>();
     private final List<OutputFinding> findings = new ArrayList<>();
 
-    private CommitStep step = CommitStep.EXAMINE;
+    private Stage stage = Stage.EXAMINING;
     private @Nullable BufferedRecord sentAlone;
     private boolean partlyDelivered;
-    private List<BufferedRecord> suspects = List.of();
     private Map<BufferedRecord, Throwable> culprits = Map.of();
-
-    @Nullable
-    StopReason stopReason;
 
     /** Whether a broker has rejected an output, or its topic was deleted. The cluster itself works then. */
     boolean rejected;
 
     /**
-     * Creates the inquiry, whose first step is {@link CommitStep#EXAMINE}.
+     * Creates the inquiry, whose first step is {@link CommitStep.Examine}.
      *
      * @param slow null unless the transaction was too slow
      * @param cause why the transaction has failed
@@ -68,16 +76,13 @@ public final class OutputInquiry {
     /** {@return the next step, or null at the end} */
     @Nullable
     CommitStep next(CommitFact fact, long now) {
-        CommitStep next = switch (step) {
-            case EXAMINE -> undelivered((Undelivered) fact, now);
-            case COUNT_PARTITIONS -> counted(((PartitionCounts) fact).counts(), now);
-            case CHECK_LIMITS -> checked(((Violations) fact).violations(), now);
-            case STOP -> discardCulprits();
-            case REPORT_OUTPUTS -> null;
-            default -> throw new IllegalStateException("an inquiry about outputs has no step " + step);
+        return switch (stage) {
+            case EXAMINING -> undelivered((Undelivered) fact, now);
+            case COUNTING_PARTITIONS -> counted(((PartitionCounts) fact).counts(), now);
+            case CHECKING_LIMITS -> checked(((Violations) fact).violations(), now);
+            case STOPPING -> discardCulprits();
+            case REPORTING -> null;
         };
-        step = next == null ? CommitStep.WAIT : next;
-        return next;
     }
 
     // Who is to blame
@@ -93,7 +98,9 @@ public final class OutputInquiry {
                 refusingTopics.add(output.topic());
             }
         }
-        return firstTimeouts.isEmpty() ? counted(Map.of(), now) : CommitStep.COUNT_PARTITIONS;
+        return firstTimeouts.isEmpty()
+                ? counted(Map.of(), now)
+                : move(Stage.COUNTING_PARTITIONS, new CountPartitions(firstTimeouts.keySet()));
     }
 
     /** A topic may have been deleted since the transform, and may have been created again with fewer partitions. */
@@ -115,9 +122,9 @@ public final class OutputInquiry {
         }
         // Otherwise each record with a forbidden output would abort another transaction. The rejection of a dead letter
         // or a stored output stops the processor, so only the broker may decide about those.
-        suspects = uncommitted();
-        suspects.removeIf(record -> record.result.hasFailed() || record.queue.rules.usesDatabase());
-        return CommitStep.CHECK_LIMITS;
+        List<BufferedRecord> candidates = uncommitted();
+        candidates.removeIf(record -> record.result.hasFailed() || record.queue.rules.usesDatabase());
+        return move(Stage.CHECKING_LIMITS, new CheckLimits(refusingTopics, candidates));
     }
 
     /** That is no fault of the record, because the next attempt can choose another partition. */
@@ -165,7 +172,7 @@ public final class OutputInquiry {
         }
         findings.add(
                 new OutputFinding.TooSlow(sentAlone, sentAlone.result.outputs().size()));
-        return CommitStep.REPORT_OUTPUTS;
+        return move(Stage.REPORTING, new ReportOutputs(findings));
     }
 
     // What becomes of them
@@ -179,9 +186,9 @@ public final class OutputInquiry {
     private @Nullable CommitStep reject(Map<BufferedRecord, Throwable> found) {
         culprits = found;
         for (Map.Entry<BufferedRecord, Throwable> culprit : found.entrySet()) {
-            stopReason = whyIrreplaceable(culprit.getKey(), culprit.getValue());
+            StopReason stopReason = whyIrreplaceable(culprit.getKey(), culprit.getValue());
             if (stopReason != null) {
-                return CommitStep.STOP;
+                return move(Stage.STOPPING, new Stop(stopReason));
             }
         }
         return discardCulprits();
@@ -199,7 +206,7 @@ public final class OutputInquiry {
                 core.rejected(transaction, record, refusal);
             }
         });
-        return findings.isEmpty() ? null : CommitStep.REPORT_OUTPUTS;
+        return findings.isEmpty() ? null : move(Stage.REPORTING, new ReportOutputs(findings));
     }
 
     private static boolean hasAnotherWay(BufferedRecord failed, Throwable refusal) {
@@ -245,29 +252,13 @@ public final class OutputInquiry {
                         + " accept the outputs. The next start sends them from the database");
     }
 
-    // The arguments of the steps
-
-    /** {@return the topics whose partitions the producer counts} */
-    public Set<String> topicsWithTimeouts() {
-        return firstTimeouts.keySet();
-    }
-
-    /** {@return the topics whose limits the producer reads again} */
-    public Set<String> refusingTopics() {
-        return refusingTopics;
-    }
-
-    /** {@return the records whose outputs the producer compares with those limits} */
-    public List<BufferedRecord> suspects() {
-        return suspects;
-    }
-
-    public List<OutputFinding> findings() {
-        return findings;
+    private CommitStep move(Stage next, CommitStep step) {
+        stage = next;
+        return step;
     }
 
     /** {@return whether the next attempt has other outputs than this transaction had} */
-    public boolean hasDiscardedOutputs() {
+    boolean hasDiscardedOutputs() {
         return !culprits.isEmpty();
     }
 }

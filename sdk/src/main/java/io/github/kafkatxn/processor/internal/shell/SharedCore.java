@@ -287,7 +287,7 @@ public final class SharedCore {
             lock.lock();
             try {
                 CommitStep step = decide(core -> protocol.next(fact, clock.nanos()));
-                while (step == CommitStep.WAIT) {
+                while (step instanceof CommitStep.Wait) {
                     awaitChangeUntil(Times.NEVER);
                     step = decide(core -> protocol.next(CommitFact.DONE, clock.nanos()));
                 }

@@ -10,6 +10,21 @@ import io.github.kafkatxn.processor.internal.core.CommitFact.Offsets;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Pause;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Undelivered;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Usable;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Abort;
+import io.github.kafkatxn.processor.internal.core.CommitStep.AddInput;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Ask;
+import io.github.kafkatxn.processor.internal.core.CommitStep.AskProbedBroker;
+import io.github.kafkatxn.processor.internal.core.CommitStep.AwaitMarkers;
+import io.github.kafkatxn.processor.internal.core.CommitStep.BackOff;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Commit;
+import io.github.kafkatxn.processor.internal.core.CommitStep.CompleteInput;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Examine;
+import io.github.kafkatxn.processor.internal.core.CommitStep.GiveUp;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Probe;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Replace;
+import io.github.kafkatxn.processor.internal.core.CommitStep.ReportCommit;
+import io.github.kafkatxn.processor.internal.core.CommitStep.ReportFailure;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Stop;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
@@ -38,17 +53,17 @@ class CommitProtocolTest extends CoreFixture {
         poll(queue, 3);
         transformAll();
         protocol = new CommitProtocol(core.producers(), fill(), RULES, new DuplicateName(RULES));
-        expect(new Flushed(now, 1, Duration.ZERO), CommitStep.ADD_INPUT);
-        expect(CommitFact.DONE, CommitStep.COMMIT);
+        expect(new Flushed(now, 1, Duration.ZERO), AddInput.class);
+        expect(CommitFact.DONE, Commit.class);
     }
 
     /** A stopping lane closes its share consumer when its core is empty, and could not acknowledge any more. */
     @Test
     void theInputLearnsOfACommitBeforeTheRecordsLeaveTheCore() {
-        expect(new Committed(true), CommitStep.COMPLETE_INPUT);
+        expect(new Committed(true), CompleteInput.class);
         assertThat(core.status().isEmpty()).isFalse();
 
-        expect(CommitFact.DONE, CommitStep.COMMITTED);
+        expect(CommitFact.DONE, ReportCommit.class);
         assertThat(core.status().isEmpty()).isTrue();
     }
 
@@ -57,8 +72,8 @@ class CommitProtocolTest extends CoreFixture {
         core.producers().offsetsUnanswered(protocol.transaction());
         core.advanceTo(Phase.STOPPING);
 
-        expect(new Committed(true), CommitStep.REPLACE);
-        expect(new Usable(false), CommitStep.COMPLETE_INPUT);
+        expect(new Committed(true), AwaitMarkers.class);
+        expect(new Usable(false), CompleteInput.class);
 
         assertThat(core.producers().commits()).isFalse();
     }
@@ -67,10 +82,10 @@ class CommitProtocolTest extends CoreFixture {
     void anUnansweredCommitIsRepeatedUntilTheTransactionTimeout() {
         CommitFact unanswered = commitFailure(new TimeoutException("no response"));
         now += millis(9_999);
-        expect(unanswered, CommitStep.COMMIT);
+        expect(unanswered, Commit.class);
 
         now += millis(1);
-        expect(unanswered, CommitStep.REPLACE);
+        expect(unanswered, Replace.class);
     }
 
     @Test
@@ -78,10 +93,10 @@ class CommitProtocolTest extends CoreFixture {
         reachTheProbe();
         core.advanceTo(Phase.STOPPING);
 
-        expect(commitFailure(new ProducerFencedException("fenced")), CommitStep.EXAMINE);
-        expect(new Undelivered(List.of(), null, false), CommitStep.REPORT_FAILURE);
-        assertThat(protocol.reason().inDoubt()).isTrue();
-        expect(new Pause(Duration.ZERO), CommitStep.GIVE_UP);
+        expect(commitFailure(new ProducerFencedException("fenced")), Examine.class);
+        ReportFailure report = expect(new Undelivered(List.of(), null, false), ReportFailure.class);
+        assertThat(report.reason().inDoubt()).isTrue();
+        expect(new Pause(Duration.ZERO), GiveUp.class);
         assertThat(core.producers().commits()).isFalse();
     }
 
@@ -89,39 +104,42 @@ class CommitProtocolTest extends CoreFixture {
     void aNewProducerEndsAProbeWhoseAbortHasFailed() {
         reachTheProbe();
 
-        expect(CommitFact.DONE, CommitStep.ABORT);
-        expect(new Usable(false), CommitStep.REPLACE);
-        expect(USABLE, CommitStep.ASK_PROBED_BROKER);
-        expect(offset(2), CommitStep.EXAMINE);
+        expect(CommitFact.DONE, Abort.class);
+        expect(new Usable(false), Replace.class);
+        expect(USABLE, AskProbedBroker.class);
+        Examine examine = expect(offset(2), Examine.class);
 
-        assertThat(protocol.outcome()).isEqualTo(CommitOutcome.NOT_COMMITTED);
-        assertThat(protocol.reason().inDoubt()).isFalse();
+        assertThat(examine.ending().outcome()).isEqualTo(CommitOutcome.NOT_COMMITTED);
+        assertThat(examine.reason().inDoubt()).isFalse();
     }
 
     @Test
     void anOffsetBelowTheLastCommitIsNoAnswer() {
         reachTheProbe();
-        for (int round = 1; round <= 3; round++) {
-            expect(CommitFact.DONE, CommitStep.ABORT);
-            expect(USABLE, CommitStep.ASK_PROBED_BROKER);
-            expect(offset(1), round < 3 ? CommitStep.BACK_OFF : CommitStep.STOP);
-            if (round < 3) {
-                expect(CommitFact.DONE, CommitStep.ASK);
-                expect(offset(1), CommitStep.PROBE);
-            }
+        for (int round = 1; round < 3; round++) {
+            expect(CommitFact.DONE, Abort.class);
+            expect(USABLE, AskProbedBroker.class);
+            expect(offset(1), BackOff.class);
+            expect(CommitFact.DONE, Ask.class);
+            expect(offset(1), Probe.class);
         }
+        expect(CommitFact.DONE, Abort.class);
+        expect(USABLE, AskProbedBroker.class);
+        Stop stop = expect(offset(1), Stop.class);
 
-        assertThat(protocol.stopReason().kind()).isEqualTo(StopReason.Kind.GAVE_UP);
+        assertThat(stop.reason().kind()).isEqualTo(StopReason.Kind.GAVE_UP);
     }
 
     private void reachTheProbe() {
-        expect(commitFailure(new ProducerFencedException("fenced")), CommitStep.REPLACE);
-        expect(USABLE, CommitStep.ASK);
-        expect(offset(2), CommitStep.PROBE);
+        expect(commitFailure(new ProducerFencedException("fenced")), Replace.class);
+        expect(USABLE, Ask.class);
+        expect(offset(2), Probe.class);
     }
 
-    private void expect(CommitFact fact, CommitStep step) {
-        assertThat(protocol.next(fact, now)).isEqualTo(step);
+    private <S extends CommitStep> S expect(CommitFact fact, Class<S> kind) {
+        CommitStep step = protocol.next(fact, now);
+        assertThat(step).isInstanceOf(kind);
+        return kind.cast(step);
     }
 
     private CommitFact offset(long offset) {

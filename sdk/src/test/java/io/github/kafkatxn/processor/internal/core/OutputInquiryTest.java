@@ -8,6 +8,10 @@ import io.github.kafkatxn.processor.TransformOrder;
 import io.github.kafkatxn.processor.internal.core.CommitFact.PartitionCounts;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Undelivered;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Violations;
+import io.github.kafkatxn.processor.internal.core.CommitStep.CheckLimits;
+import io.github.kafkatxn.processor.internal.core.CommitStep.CountPartitions;
+import io.github.kafkatxn.processor.internal.core.CommitStep.ReportOutputs;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Stop;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -30,8 +34,8 @@ class OutputInquiryTest extends CoreFixture {
         List<BufferedRecord> records = transformed(assign(), 2);
         begin(null);
 
-        expect(undelivered(invalid, records), CommitStep.CHECK_LIMITS);
-        expect(withinLimits, null);
+        expect(undelivered(invalid, records), CheckLimits.class);
+        expectEnd(withinLimits);
 
         assertThat(records).allMatch(BufferedRecord::hasOutputs);
         assertThat(inquiry.rejected).isTrue();
@@ -45,11 +49,11 @@ class OutputInquiryTest extends CoreFixture {
         begin(null);
         BufferedRecord later = transformed(queue, 1).get(0);
 
-        expect(undelivered(invalid, sent), CommitStep.CHECK_LIMITS);
-        assertThat(inquiry.suspects()).containsExactly(sent.get(0), sent.get(1), later);
-        expect(new Violations(Map.of(sent.get(1), invalid, later, invalid)), null);
+        CheckLimits check = expect(undelivered(invalid, sent), CheckLimits.class);
+        assertThat(check.records()).containsExactly(sent.get(0), sent.get(1), later);
+        expectEnd(new Violations(Map.of(sent.get(1), invalid, later, invalid)));
 
-        assertThat(inquiry.suspects()).filteredOn(BufferedRecord::hasOutputs).containsExactly(sent.get(0));
+        assertThat(check.records()).filteredOn(BufferedRecord::hasOutputs).containsExactly(sent.get(0));
     }
 
     @Test
@@ -57,8 +61,8 @@ class OutputInquiryTest extends CoreFixture {
         List<BufferedRecord> records = transformed(assign(), 1);
         begin(Pace.Symptom.SLOW);
 
-        expect(undelivered(timeout, records), CommitStep.COUNT_PARTITIONS);
-        expect(new PartitionCounts(Map.of("out", 3)), null);
+        expect(undelivered(timeout, records), CountPartitions.class);
+        expectEnd(new PartitionCounts(Map.of("out", 3)));
 
         assertThat(records.get(0).history().rejection())
                 .isInstanceOf(OutageException.class)
@@ -73,10 +77,10 @@ class OutputInquiryTest extends CoreFixture {
 
         expect(
                 new Undelivered(List.of(new FailedOutput(batch.get(2), "out", timeout)), batch.get(2), true),
-                CommitStep.COUNT_PARTITIONS);
-        expect(new PartitionCounts(Map.of()), CommitStep.REPORT_OUTPUTS);
+                CountPartitions.class);
+        ReportOutputs report = expect(new PartitionCounts(Map.of()), ReportOutputs.class);
 
-        assertThat(inquiry.findings()).containsExactly(new OutputFinding.SplitBatch(batch, FAILURE));
+        assertThat(report.findings()).containsExactly(new OutputFinding.SplitBatch(batch, FAILURE));
         assertThat(batch).noneMatch(BufferedRecord::hasOutputs);
         assertThat(inquiry.rejected).as("the cluster may be to blame").isFalse();
     }
@@ -86,19 +90,22 @@ class OutputInquiryTest extends CoreFixture {
         List<BufferedRecord> letter = poll(assign(), 1);
         core.workers().gaveUp(core.workers().nextTask(now), result("dead", new Fate.DeadLetter(1, FAILURE)));
 
+        Stop stop = null;
         for (Packing packing : Packing.values()) {
             begin(null);
             assertThat(transaction.packing).isEqualTo(packing);
-            expect(undelivered(new RecordTooLargeException("large"), letter), CommitStep.CHECK_LIMITS);
-            assertThat(inquiry.suspects())
-                    .as("only a broker may reject a letter")
-                    .isEmpty();
-            expect(withinLimits, packing == Packing.ZSTD_BARE ? CommitStep.STOP : CommitStep.REPORT_OUTPUTS);
+            CheckLimits check = expect(undelivered(new RecordTooLargeException("large"), letter), CheckLimits.class);
+            assertThat(check.records()).as("only a broker may reject a letter").isEmpty();
+            if (packing == Packing.ZSTD_BARE) {
+                stop = expect(withinLimits, Stop.class);
+            } else {
+                expect(withinLimits, ReportOutputs.class);
+            }
             core.producers().notCommitted(transaction.producer, now);
         }
 
-        assertThat(inquiry.stopReason.kind()).isEqualTo(Kind.POISON_RECORD);
-        assertThat(inquiry.stopReason.message()).contains("cannot be written to dead", "max.message.bytes");
+        assertThat(stop.reason().kind()).isEqualTo(Kind.POISON_RECORD);
+        assertThat(stop.reason().message()).contains("cannot be written to dead", "max.message.bytes");
     }
 
     @Test
@@ -106,11 +113,11 @@ class OutputInquiryTest extends CoreFixture {
         List<BufferedRecord> stored = transformed(assign("in", PartitionRules.DATABASE), 1);
         begin(null);
 
-        expect(undelivered(invalid, stored), CommitStep.CHECK_LIMITS);
-        expect(withinLimits, CommitStep.STOP);
+        expect(undelivered(invalid, stored), CheckLimits.class);
+        Stop stop = expect(withinLimits, Stop.class);
 
         assertThat(core.workers().nextTask(now)).isNull();
-        assertThat(inquiry.stopReason.message()).contains("Make the topics [out] accept the outputs");
+        assertThat(stop.reason().message()).contains("Make the topics [out] accept the outputs");
     }
 
     private List<BufferedRecord> transformed(PartitionQueue queue, int count) {
@@ -139,7 +146,13 @@ class OutputInquiryTest extends CoreFixture {
                 false);
     }
 
-    private void expect(CommitFact fact, CommitStep step) {
-        assertThat(inquiry.next(fact, now)).isEqualTo(step);
+    private <S extends CommitStep> S expect(CommitFact fact, Class<S> kind) {
+        CommitStep step = inquiry.next(fact, now);
+        assertThat(step).isInstanceOf(kind);
+        return kind.cast(step);
+    }
+
+    private void expectEnd(CommitFact fact) {
+        assertThat(inquiry.next(fact, now)).isNull();
     }
 }

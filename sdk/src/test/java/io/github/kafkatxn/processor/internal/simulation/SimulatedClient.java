@@ -185,14 +185,14 @@ final class SimulatedClient {
     }
 
     /** KafkaProducer also reports success for some aborts of a committed transaction. */
-    CommitFact abort() {
+    CommitFact.Usable abort() {
         if (isFenced() || world.fault(faultPercent)) {
             return new CommitFact.Usable(false);
         }
         return new CommitFact.Usable(coordinator.end(transaction, State.ABORTED) || world.chance(50));
     }
 
-    CommitFact replace() {
+    CommitFact.Usable replace() {
         if (!initialising) {
             if (ledger.stopping && world.fault(30)) {
                 return new CommitFact.Usable(false);

@@ -3,10 +3,13 @@ package io.github.kafkatxn.processor.internal.simulation;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.CommitFact;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Failed;
+import io.github.kafkatxn.processor.internal.core.CommitStep;
+import io.github.kafkatxn.processor.internal.core.CommitStep.CheckLimits;
+import io.github.kafkatxn.processor.internal.core.CommitStep.CountPartitions;
+import io.github.kafkatxn.processor.internal.core.CommitStep.ReportOutputs;
 import io.github.kafkatxn.processor.internal.core.FailedOutput;
 import io.github.kafkatxn.processor.internal.core.LaneCore;
 import io.github.kafkatxn.processor.internal.core.OutputFinding;
-import io.github.kafkatxn.processor.internal.core.OutputInquiry;
 import io.github.kafkatxn.processor.internal.core.Packing;
 import io.github.kafkatxn.processor.internal.core.SendStep;
 import io.github.kafkatxn.processor.internal.core.TransactionContents;
@@ -37,6 +40,7 @@ final class SimulatedOutputs {
     private final LaneCore core;
     private final Ledger ledger;
     private final TransactionContents contents;
+    private List<BufferedRecord> checked = List.of();
     private boolean flushesEach;
     private BufferedRecord tooLarge;
     private BufferedRecord lastDelivered;
@@ -109,16 +113,16 @@ final class SimulatedOutputs {
         failed.add(new FailedOutput(output.record(), output.output().topic(), (Exception) cause));
     }
 
-    CommitFact undelivered() {
+    CommitFact.Undelivered undelivered() {
         BufferedRecord sentAlone =
                 flushesEach && !failed.isEmpty() ? failed.get(0).input() : null;
         return new CommitFact.Undelivered(failed, sentAlone, sentAlone != null && sentAlone == lastDelivered);
     }
 
     /** An operator may be creating an output topic again. That would stop a lane with a database. */
-    CommitFact countPartitions(OutputInquiry inquiry) {
+    CommitFact.PartitionCounts countPartitions(CountPartitions step) {
         Map<String, Integer> counts = new HashMap<>();
-        for (String topic : inquiry.topicsWithTimeouts()) {
+        for (String topic : step.topics()) {
             boolean deleted =
                     topic.equals("b") && world.shape.transform() != World.Transform.DATABASE && world.fault(5);
             wasDeleted |= deleted;
@@ -130,20 +134,24 @@ final class SimulatedOutputs {
     }
 
     /** The limits of a topic show only some kinds of invalid outputs. */
-    CommitFact checkLimits(OutputInquiry inquiry) {
+    CommitFact.Violations checkLimits(CheckLimits step) {
         Map<BufferedRecord, Throwable> violations = new LinkedHashMap<>();
-        if (inquiry.refusingTopics().contains("a") && world.chance(50)) {
-            inquiry.suspects().stream()
+        if (step.topics().contains("a") && world.chance(50)) {
+            step.records().stream()
                     .filter(record -> record.result().outputs().stream().anyMatch(this::isInvalid))
                     .forEach(record -> violations.put(record, INVALID.error().cause()));
         }
         return new CommitFact.Violations(violations);
     }
 
-    /** Checks the records whose outputs the core has just discarded. */
-    void noteDiscarded(OutputInquiry inquiry) {
-        for (BufferedRecord record : Stream.concat(contents.records().stream(), inquiry.suspects().stream())
-                .toList()) {
+    /** Checks the records whose outputs the core has just discarded, when it has chosen this step. */
+    void noteDiscarded(CommitStep step) {
+        if (step instanceof CheckLimits check) {
+            checked = check.records();
+        }
+        List<OutputFinding> findings = step instanceof ReportOutputs report ? report.findings() : List.of();
+        for (BufferedRecord record :
+                Stream.concat(contents.records().stream(), checked.stream()).toList()) {
             Ledger.Held held = ledger.records.get(record);
             if (held.result != null && !core.status().hasOutputs(record)) {
                 world.note("outputs discarded", record);
@@ -151,7 +159,7 @@ final class SimulatedOutputs {
                         held.entry.nature == ModelBroker.Nature.HAS_AN_INVALID_OUTPUT
                                 || record == tooLarge
                                 || wasDeleted
-                                || inquiry.findings().stream()
+                                || findings.stream()
                                         .anyMatch(finding -> finding instanceof OutputFinding.SplitBatch batch
                                                 && batch.records().contains(record)),
                         "is blamed for the output of another record",

@@ -4,16 +4,40 @@ import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.internal.core.ClusterFailures;
 import io.github.kafkatxn.processor.internal.core.CommitFact;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Failed;
+import io.github.kafkatxn.processor.internal.core.CommitFact.PartitionCounts;
+import io.github.kafkatxn.processor.internal.core.CommitFact.Pause;
+import io.github.kafkatxn.processor.internal.core.CommitFact.Undelivered;
+import io.github.kafkatxn.processor.internal.core.CommitFact.Usable;
+import io.github.kafkatxn.processor.internal.core.CommitFact.Violations;
 import io.github.kafkatxn.processor.internal.core.CommitOutcome;
 import io.github.kafkatxn.processor.internal.core.CommitProtocol;
 import io.github.kafkatxn.processor.internal.core.CommitRules;
 import io.github.kafkatxn.processor.internal.core.CommitStep;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Abort;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Ask;
+import io.github.kafkatxn.processor.internal.core.CommitStep.AskProbedBroker;
+import io.github.kafkatxn.processor.internal.core.CommitStep.AwaitMarkers;
+import io.github.kafkatxn.processor.internal.core.CommitStep.BackOff;
+import io.github.kafkatxn.processor.internal.core.CommitStep.CheckLimits;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Commit;
+import io.github.kafkatxn.processor.internal.core.CommitStep.CompleteInput;
+import io.github.kafkatxn.processor.internal.core.CommitStep.CountPartitions;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Examine;
+import io.github.kafkatxn.processor.internal.core.CommitStep.GiveUp;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Probe;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Replace;
+import io.github.kafkatxn.processor.internal.core.CommitStep.ReportCommit;
+import io.github.kafkatxn.processor.internal.core.CommitStep.ReportFailure;
+import io.github.kafkatxn.processor.internal.core.CommitStep.ReportOutputs;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Stop;
+import io.github.kafkatxn.processor.internal.core.CommitStep.Wait;
 import io.github.kafkatxn.processor.internal.core.DuplicateName;
 import io.github.kafkatxn.processor.internal.core.LaneCore;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.core.SendStep;
 import io.github.kafkatxn.processor.internal.core.Times;
 import io.github.kafkatxn.processor.internal.core.TransactionContents;
+import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -75,7 +99,7 @@ final class SimulatedProducer {
 
     /** The process ends. A commit that is on its way may still arrive. Otherwise the transaction stays open. */
     void kill() {
-        if (run != null && run.step == CommitStep.COMMIT && world.chance(50)) {
+        if (run != null && run.step instanceof Commit && world.chance(50)) {
             client.delayCommit();
         }
     }
@@ -90,8 +114,8 @@ final class SimulatedProducer {
         seenChanges = core.changes();
     }
 
-    /** One transaction. */
-    private final class Run {
+    /** One transaction. An action that returns null has not ended, and is called again. */
+    private final class Run implements CommitStep.Actions {
         private final TransactionContents contents =
                 core.producers().begin(number, core.producers().timeFactor(), world.now);
         private final CommitProtocol protocol = new CommitProtocol(core.producers(), contents, rules, duplicateName);
@@ -193,20 +217,19 @@ final class SimulatedProducer {
         }
 
         private void report(CommitFact fact) {
-            boolean examines = step == CommitStep.EXAMINE
-                    || step == CommitStep.COUNT_PARTITIONS
-                    || step == CommitStep.CHECK_LIMITS;
+            boolean examines =
+                    step instanceof Examine || step instanceof CountPartitions || step instanceof CheckLimits;
             step = protocol.next(fact, world.now);
             if (examines) {
-                outputs.noteDiscarded(protocol.outputs());
+                outputs.noteDiscarded(step);
             }
-            world.note(client.id, step);
+            world.note(client.id, step.getClass().getSimpleName());
             probeHasBegun = false;
             action = this::carryOut;
-            if (step == CommitStep.WAIT) {
+            if (step instanceof Wait) {
                 finished(CommitFact.DONE);
                 sleep(Times.NEVER);
-            } else if (step == CommitStep.ABORT && !hasFailed) {
+            } else if (step instanceof Abort && !hasFailed) {
                 Promise.NO_WASTED_WORK.check(
                         (previous != null && previous.hasFailed)
                                 || !core.producers().commits(),
@@ -219,7 +242,7 @@ final class SimulatedProducer {
         }
 
         private void end() {
-            isCommitted = step == CommitStep.COMMITTED;
+            isCommitted = step instanceof ReportCommit;
             if (isCommitted) {
                 ledger.failures.succeeded();
                 contents.records().forEach(ledger::committed);
@@ -231,34 +254,18 @@ final class SimulatedProducer {
         }
 
         private void carryOut() {
-            CommitFact fact = switch (step) {
-                case ADD_INPUT -> addInput();
-                case COMMIT -> commit();
-                case ABORT -> client.abort();
-                case REPLACE -> client.replace();
-                case ASK ->
-                    world.shape.shareGroup() ? askShareGroup() : client.fetchOffsets(protocol.witnesses(), false);
-                case PROBE -> probe();
-                case ASK_PROBED_BROKER -> client.fetchOffsets(protocol.witnesses(), true);
-                case BACK_OFF -> {
-                    pauseOrStop();
-                    yield CommitFact.DONE;
+            try {
+                CommitFact fact = step.carryOut(this);
+                if (fact != null) {
+                    finished(fact);
                 }
-                case STOP -> stop(protocol.stopReason());
-                case COMPLETE_INPUT -> completeInput();
-                case EXAMINE -> outputs.undelivered();
-                case COUNT_PARTITIONS -> outputs.countPartitions(protocol.outputs());
-                case CHECK_LIMITS -> outputs.checkLimits(protocol.outputs());
-                case REPORT_OUTPUTS -> CommitFact.DONE;
-                case REPORT_FAILURE -> reportFailure();
-                case WAIT, COMMITTED, SEND_AGAIN, GIVE_UP -> throw new IllegalStateException(step + " has no action");
-            };
-            if (fact != null) {
-                finished(fact);
+            } catch (InterruptedException e) {
+                throw new AssertionError("the simulation never blocks", e);
             }
         }
 
-        private CommitFact addInput() {
+        @Override
+        public CommitFact addInput() {
             CommitFact fact = addOffsets(contents.offsets());
             if (client.hasUnansweredOffsets) {
                 core.producers().offsetsUnanswered(contents);
@@ -266,7 +273,8 @@ final class SimulatedProducer {
             return fact;
         }
 
-        private CommitFact commit() {
+        @Override
+        public CommitFact commit() {
             Promise.ORDER_OF_TRANSACTIONS.check(
                     previous == null || previous.isCommitted,
                     "the previous transaction is not committed",
@@ -277,14 +285,40 @@ final class SimulatedProducer {
             return client.commit(contents.partitions().size() > 1 || (other.run != null && other.run.hasEarlyOffsets));
         }
 
-        private CommitFact probe() {
+        @Override
+        public Usable abort() {
+            return client.abort();
+        }
+
+        @Override
+        public Usable replace(Replace step) {
+            return client.replace();
+        }
+
+        @Override
+        public Usable awaitMarkers(AwaitMarkers step) {
+            return client.replace();
+        }
+
+        @Override
+        public CommitFact ask(Ask step) {
+            return world.shape.shareGroup() ? askShareGroup() : client.fetchOffsets(step.partitions(), false);
+        }
+
+        @Override
+        public CommitFact askProbedBroker(AskProbedBroker step) {
+            return client.fetchOffsets(step.partitions(), true);
+        }
+
+        @Override
+        public CommitFact probe(Probe step) {
             if (!probeHasBegun) {
                 CommitFact begun = client.begin();
                 probeHasBegun = begun instanceof CommitFact.Done;
                 return probeHasBegun ? null : begun;
             }
             Map<PartitionQueue, OffsetAndMetadata> offsets = new LinkedHashMap<>(contents.offsets());
-            offsets.keySet().retainAll(protocol.witnesses());
+            offsets.keySet().retainAll(step.partitions());
             return addOffsets(offsets);
         }
 
@@ -298,13 +332,13 @@ final class SimulatedProducer {
             return new CommitFact.Settled(CommitOutcome.UNKNOWN);
         }
 
-        private CommitFact completeInput() {
+        @Override
+        public void completeInput(CompleteInput step) {
             for (var record : contents.records()) {
                 Promise.COMPLETE_OUTPUTS.check(
                         ledger.records.get(record).entry.done, "drops a record that is not committed", record);
             }
             releaseSharedRecords();
-            return CommitFact.DONE;
         }
 
         private void releaseSharedRecords() {
@@ -313,27 +347,67 @@ final class SimulatedProducer {
             }
         }
 
-        private CommitFact reportFailure() {
-            Duration pause = pauseOrStop();
-            notBefore = world.now + pause.toNanos();
-            return new CommitFact.Pause(pause);
+        @Override
+        public Undelivered examine(Examine step) {
+            return outputs.undelivered();
         }
 
-        private Duration pauseOrStop() {
-            ClusterFailures.Next next = ledger.failures.after(protocol.reason(), lastFailure.permanent(), world.now);
+        @Override
+        public PartitionCounts countPartitions(CountPartitions step) {
+            return outputs.countPartitions(step);
+        }
+
+        @Override
+        public Violations checkLimits(CheckLimits step) {
+            return outputs.checkLimits(step);
+        }
+
+        @Override
+        public void reportOutputs(ReportOutputs step) {
+            // The simulation has no log.
+        }
+
+        @Override
+        public void reportCommit() {
+            throw new IllegalStateException("the run has ended with its last step");
+        }
+
+        @Override
+        public void giveUp(GiveUp step) {
+            throw new IllegalStateException("the run has ended with its last step");
+        }
+
+        @Override
+        public void backOff(BackOff step) {
+            pauseOrStop(step.reason());
+        }
+
+        @Override
+        public Pause reportFailure(ReportFailure step) {
+            Duration pause = pauseOrStop(step.reason());
+            notBefore = world.now + pause.toNanos();
+            return new Pause(pause);
+        }
+
+        private Duration pauseOrStop(TxnError reason) {
+            ClusterFailures.Next next = ledger.failures.after(reason, lastFailure.permanent(), world.now);
             if (next.stop() != null) {
-                stop(next.stop());
+                stopLane(next.stop());
             }
             return next.pause();
         }
 
-        private CommitFact stop(StopReason reason) {
+        @Override
+        public void stop(Stop step) {
+            stopLane(step.reason());
+        }
+
+        private void stopLane(StopReason reason) {
             Promise.PROGRESS.check(
                     reason.kind() == StopReason.Kind.DUPLICATE_INSTANCE_NAME || lastFailure.permanent(),
                     "stops without need",
                     reason.message());
             ledger.stop();
-            return CommitFact.DONE;
         }
     }
 }
