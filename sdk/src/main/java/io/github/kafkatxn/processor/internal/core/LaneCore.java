@@ -49,7 +49,7 @@ public final class LaneCore {
         this.turns = new Turns(partitions, memory, pace, interval, quota, random);
         this.acquisitions = new AcquisitionSize(settings.workers(), heap);
         this.room = new AcquisitionRoom(partitions, settings.workers(), acquisitions);
-        this.surplus = new SurplusRecords(partitions, room);
+        this.surplus = new SurplusRecords(partitions, settings.workers(), room);
     }
 
     public InputView input() {

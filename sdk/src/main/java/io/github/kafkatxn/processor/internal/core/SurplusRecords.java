@@ -19,13 +19,15 @@ final class SurplusRecords {
     private static final int FAR_LONGER = 4;
 
     private final List<PartitionQueue> records;
+    private final int workers;
     private final AcquisitionRoom room;
     private List<BufferedRecord> watched = List.of();
     private long watchedSince;
 
     /** Each queue has one record. */
-    SurplusRecords(List<PartitionQueue> records, AcquisitionRoom room) {
+    SurplusRecords(List<PartitionQueue> records, int workers, AcquisitionRoom room) {
         this.records = records;
+        this.workers = workers;
         this.room = room;
     }
 
@@ -47,7 +49,8 @@ final class SurplusRecords {
                     watched.stream().filter(SurplusRecords::isUnstarted).toList();
             long startSoon = (watched.size() - waiting.size()) * AcquisitionSize.SOON / (now - watchedSince);
             watched = List.of();
-            if (waiting.size() > FAR_LONGER * startSoon && !onlyFails()) {
+            // Each poll acquires a record for each worker, however slowly a rate limit lets them start.
+            if (waiting.size() > Math.max(workers, FAR_LONGER * startSoon) && !onlyFails()) {
                 return waiting.subList((int) startSoon, waiting.size());
             }
         }

@@ -105,6 +105,21 @@ class HeldAcquisitionsTest extends CoreFixture {
         assertThat(surplusWhileEachTakes(100, 60)).isEmpty();
     }
 
+    /** Otherwise almost each record would lose a delivery, because the next poll acquires as many again. */
+    @Test
+    void theSmallestAcquisitionStaysUnderALowRateLimit() {
+        core = newCore(16, new RateLimit(1), Integer.MAX_VALUE, false);
+        acquire(core.input().acquisitionSize(now));
+
+        int started = 0;
+        for (int step = 0; step < 200; step++, now += millis(100)) {
+            assertThat(core.input().takeSurplus(record -> true, now)).isEmpty();
+            started += transformAll().size();
+        }
+
+        assertThat(started).isEqualTo(16);
+    }
+
     @Test
     void noRecordIsReleasedDuringAnOutage() {
         acquire(2_000);
