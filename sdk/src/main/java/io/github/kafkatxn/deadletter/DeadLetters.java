@@ -1,6 +1,6 @@
 package io.github.kafkatxn.deadletter;
 
-import io.github.kafkatxn.deadletter.internal.Answer;
+import io.github.kafkatxn.deadletter.internal.LetterAnswer;
 import io.github.kafkatxn.deadletter.internal.LetterChanges;
 import io.github.kafkatxn.deadletter.internal.LetterId;
 import io.github.kafkatxn.deadletter.internal.LetterQueries;
@@ -187,7 +187,7 @@ public final class DeadLetters {
      * @return the numbers of the visited letters
      */
     public Counts visit(LetterFilter filter, Predicate<Letter> visitor) {
-        Answer<LetterQueries.Totals> found = LetterQueries.visit(
+        LetterAnswer<LetterQueries.Totals> found = LetterQueries.visit(
                 settings, Objects.requireNonNull(filter, "filter"), Objects.requireNonNull(visitor, "visitor"));
         LetterQueries.Totals totals = found.value();
         return new Counts(totals.all(), totals.byException(), found.problems(), totals.byInputTopic(), found.hints());
@@ -215,7 +215,7 @@ public final class DeadLetters {
         if (limit < 1 || limit > LARGEST_PAGE) {
             throw new IllegalArgumentException("limit=" + limit + " must be from 1 to " + LARGEST_PAGE);
         }
-        Answer<LetterQueries.Letters> found =
+        LetterAnswer<LetterQueries.Letters> found =
                 LetterQueries.list(settings, filter, from == null ? null : LetterId.parse(from), limit);
         return new Page(found.value().page(), found.value().next(), found.problems(), found.hints());
     }
@@ -293,7 +293,7 @@ public final class DeadLetters {
         LetterChanges.acceptLostState(settings);
     }
 
-    private static Handled handled(Answer<Long> changed) {
+    private static Handled handled(LetterAnswer<Long> changed) {
         return new Handled(changed.value(), changed.problems(), changed.hints());
     }
 

@@ -73,7 +73,7 @@ public final class OutboxTemplate {
      * @param <V> value type
      */
     public <K, V> void send(Topic<K, V> topic, ProducerRecord<K, V> record) {
-        OpenTransaction transaction = OpenTransaction.of(dataSource)
+        DatabaseTransactionMark transaction = DatabaseTransactionMark.of(dataSource)
                 .orElseThrow(
                         () -> new IllegalStateException(
                                 "OutboxTemplate.send needs an open transaction of the primary DataSource."

@@ -64,7 +64,7 @@ final class SpringTransaction implements JdbcTransaction {
         }
         // Without this call, the holder would release the connection after each statement of a JdbcTemplate.
         holder.requested();
-        OpenTransaction.of(dataSource)
+        DatabaseTransactionMark.of(dataSource)
                 .ifPresent(open -> open.beforeSuspend(() -> {
                     suspended = true;
                     requireOwnTransactionIfSuspended();
@@ -212,7 +212,7 @@ final class SpringTransaction implements JdbcTransaction {
     private static boolean hasCallbacks() {
         return TransactionSynchronizationManager.isSynchronizationActive()
                 && !TransactionSynchronizationManager.getSynchronizations().stream()
-                        .allMatch(OpenTransaction.class::isInstance);
+                        .allMatch(DatabaseTransactionMark.class::isInstance);
     }
 
     @Override

@@ -88,7 +88,7 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
     private static void add(List<Managed> found, @Nullable DataSource dataSource, PlatformTransactionManager manager) {
         if (dataSource != null) {
             found.add(new Managed(dataSource, manager));
-            OpenTransaction.track((AbstractPlatformTransactionManager) manager, dataSource);
+            DatabaseTransactionMark.track((AbstractPlatformTransactionManager) manager, dataSource);
         }
     }
 
@@ -153,7 +153,7 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
      */
     static boolean awaitsJpa(ConfigurableListableBeanFactory beans) {
         return HAS_JPA
-                && (OpenTransaction.isCalledByJpaProvider()
+                && (DatabaseTransactionMark.isCalledByJpaProvider()
                         || Stream.of(beans.getBeanNamesForType(AbstractEntityManagerFactoryBean.class, true, false))
                                 .map(BeanFactoryUtils::transformedBeanName)
                                 .anyMatch(name -> !beans.containsSingleton(name)));

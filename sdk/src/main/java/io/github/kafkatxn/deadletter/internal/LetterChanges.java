@@ -73,7 +73,7 @@ public final class LetterChanges implements AutoCloseable {
     }
 
     /** Replays to the replay topic or a retry topic, or to the input topics if that is null. */
-    public static Answer<Long> replay(
+    public static LetterAnswer<Long> replay(
             LetterSettings settings, LetterFilter filter, @Nullable String target, boolean dryRun) {
         try (LetterClients clients = new LetterClients(settings);
                 LetterChanges call = new LetterChanges(settings, clients, dryRun)) {
@@ -94,7 +94,7 @@ public final class LetterChanges implements AutoCloseable {
         }
     }
 
-    public static Answer<Long> discard(LetterSettings settings, LetterFilter filter, boolean dryRun) {
+    public static LetterAnswer<Long> discard(LetterSettings settings, LetterFilter filter, boolean dryRun) {
         try (LetterClients clients = new LetterClients(settings);
                 LetterChanges call = new LetterChanges(settings, clients, dryRun)) {
             return call.run("discarded", filter, new LetterScan.Reader() {
@@ -154,7 +154,7 @@ public final class LetterChanges implements AutoCloseable {
         return writer;
     }
 
-    private Answer<Long> run(String verb, LetterFilter filter, LetterScan.Reader reader) {
+    private LetterAnswer<Long> run(String verb, LetterFilter filter, LetterScan.Reader reader) {
         LetterScan scan = new LetterScan(settings, letters, filter, null);
         try {
             scan.run(clients, writer(settings.group()).state(), problems, hints, reader);
@@ -171,7 +171,7 @@ public final class LetterChanges implements AutoCloseable {
         if (!dryRun) {
             LOG.info("{}: {} {}; records with a problem: {}", settings, verb, handled, found.count());
         }
-        return new Answer<>(handled, found, hints.result());
+        return new LetterAnswer<>(handled, found, hints.result());
     }
 
     private void replay(

@@ -27,10 +27,10 @@ public final class LetterQueries {
     }
 
     /** The visitor returns whether it wants the next letter */
-    public static Answer<Totals> visit(LetterSettings settings, LetterFilter filter, Predicate<Letter> visitor) {
+    public static LetterAnswer<Totals> visit(LetterSettings settings, LetterFilter filter, Predicate<Letter> visitor) {
         Tally exceptions = new Tally();
         Tally inputTopics = new Tally();
-        Answer<LetterScan.Reader> found = scan(settings, filter, null, (id, letter, origin) -> {
+        LetterAnswer<LetterScan.Reader> found = scan(settings, filter, null, (id, letter, origin) -> {
             exceptions.add(letter.exception());
             inputTopics.add(letter.inputTopic());
             return visitor.test(letter);
@@ -38,13 +38,13 @@ public final class LetterQueries {
         return found.with(new Totals(exceptions.total(), exceptions.largestFirst(), inputTopics.largestFirst()));
     }
 
-    public static Answer<Letters> list(
+    public static LetterAnswer<Letters> list(
             LetterSettings settings, LetterFilter filter, @Nullable LetterId from, int limit) {
         PageReader page = new PageReader(limit);
         return scan(settings, filter, from, page).with(new Letters(page.letters, page.next));
     }
 
-    private static <R extends LetterScan.Reader> Answer<R> scan(
+    private static <R extends LetterScan.Reader> LetterAnswer<R> scan(
             LetterSettings settings, LetterFilter filter, @Nullable LetterId from, R reader) {
         try (LetterClients clients = new LetterClients(settings)) {
             ProblemList problems = new ProblemList(settings);
@@ -55,7 +55,7 @@ public final class LetterQueries {
             topic.load(false);
             scan.run(clients, topic.state, problems, hints, reader);
             topic.requireSameTopics();
-            return new Answer<>(reader, problems.result(), hints.result());
+            return new LetterAnswer<>(reader, problems.result(), hints.result());
         }
     }
 

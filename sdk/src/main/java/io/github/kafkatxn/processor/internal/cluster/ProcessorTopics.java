@@ -9,7 +9,7 @@ import io.github.kafkatxn.internal.topic.LibraryTopic;
 import io.github.kafkatxn.internal.topic.TopicCreator;
 import io.github.kafkatxn.internal.topic.TopicRole;
 import io.github.kafkatxn.internal.wire.Deadline;
-import io.github.kafkatxn.processor.internal.preflight.GroupTopics;
+import io.github.kafkatxn.processor.internal.preflight.CheckedGroup;
 import io.github.kafkatxn.processor.internal.preflight.Needs;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
@@ -71,7 +71,7 @@ public final class ProcessorTopics {
      *
      * @param matches the input topics in addition to the named ones
      */
-    private static GroupTopics of(Settings settings, Set<String> matches) {
+    private static CheckedGroup of(Settings settings, Set<String> matches) {
         Set<String> inputs = new HashSet<>(settings.inputs.named());
         inputs.addAll(matches);
         List<LibraryTopic> topics = new ArrayList<>();
@@ -98,7 +98,7 @@ public final class ProcessorTopics {
                             settings.deadLetterStateTopic, LetterSettings.defaultStateTopic(letters)),
                     List.of(letters)));
         }
-        return new GroupTopics(
+        return new CheckedGroup(
                 settings.groupId, settings.shareGroup, settings.formerGroups, inputs, List.copyOf(topics));
     }
 

@@ -116,7 +116,7 @@ final class CommitInquiry {
         if (evidence != Evidence.OFFSETS) {
             return move(Stage.ASKING, new Ask(asked));
         }
-        asked = transaction.witnesses();
+        asked = transaction.provingPartitions();
         return asked.isEmpty()
                 ? end(CommitOutcome.TAKEN_OVER)
                 : move(Stage.ASKING, probed ? new AskProbedBroker(asked) : new Ask(asked));
@@ -131,7 +131,7 @@ final class CommitInquiry {
             return proceed();
         }
         // The new owner of a lost partition may have committed the same offset meanwhile.
-        if (!asked.equals(transaction.witnesses())) {
+        if (!asked.equals(transaction.provingPartitions())) {
             return proceed();
         }
         Map<TopicPartition, OffsetAndMetadata> committed = ((Offsets) fact).committed();

@@ -108,7 +108,7 @@ public final class TransactionContents {
      * {@return the partitions whose committed offsets can show how this transaction has ended} A partition without
      * records may have had the same offset before. The new owner of a lost partition may commit the same offset.
      */
-    List<PartitionQueue> witnesses() {
+    List<PartitionQueue> provingPartitions() {
         return partitions().stream()
                 .filter(queue -> queue.ownership != Ownership.LOST)
                 .toList();
@@ -120,7 +120,7 @@ public final class TransactionContents {
      */
     boolean matches(Map<TopicPartition, OffsetAndMetadata> committed) {
         boolean equal = false;
-        for (PartitionQueue queue : witnesses()) {
+        for (PartitionQueue queue : provingPartitions()) {
             OffsetAndMetadata ofGroup = committed.get(queue.partition);
             OffsetAndMetadata ours = Objects.requireNonNull(offsets.get(queue));
             // The deletion of a topic also removes its offsets. But offsets alone can always be committed again.

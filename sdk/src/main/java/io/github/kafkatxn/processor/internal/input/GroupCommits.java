@@ -100,9 +100,9 @@ final class GroupCommits implements InputCommits {
 
     @Override
     public @Nullable TxnError addProbe(
-            Transaction<?, ?> transaction, TransactionContents contents, List<PartitionQueue> witnesses) {
+            Transaction<?, ?> transaction, TransactionContents contents, List<PartitionQueue> asked) {
         Map<PartitionQueue, OffsetAndMetadata> offsets = new HashMap<>(contents.offsets());
-        offsets.keySet().retainAll(new HashSet<>(witnesses));
+        offsets.keySet().retainAll(new HashSet<>(asked));
         return add(transaction, offsets);
     }
 
@@ -179,9 +179,9 @@ final class GroupCommits implements InputCommits {
     }
 
     @Override
-    public CommitFact ask(TransactionContents contents, List<PartitionQueue> witnesses, @Nullable Node broker) {
+    public CommitFact ask(TransactionContents contents, List<PartitionQueue> asked, @Nullable Node broker) {
         List<TopicPartition> partitions =
-                witnesses.stream().map(queue -> queue.partition).toList();
+                asked.stream().map(queue -> queue.partition).toList();
         return new CommitFact.Offsets(broker == null ? cluster.committed(partitions) : fetch(broker, partitions));
     }
 

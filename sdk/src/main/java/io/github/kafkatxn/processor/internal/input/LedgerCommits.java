@@ -107,7 +107,7 @@ final class LedgerCommits implements InputCommits {
 
     /** The answer can take a transaction timeout, so the lane settles the records later, in {@link #notCommitted}. */
     @Override
-    public CommitFact ask(TransactionContents contents, List<PartitionQueue> witnesses, @Nullable Node broker) {
+    public CommitFact ask(TransactionContents contents, List<PartitionQueue> asked, @Nullable Node broker) {
         return new CommitFact.Settled(CommitOutcome.UNKNOWN);
     }
 

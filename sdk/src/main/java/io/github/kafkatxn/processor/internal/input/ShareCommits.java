@@ -221,7 +221,7 @@ final class ShareCommits implements InputCommits {
      * would only use up deliveries. So the lane keeps the records, and sends their outputs again.
      */
     @Override
-    public CommitFact ask(TransactionContents contents, List<PartitionQueue> witnesses, @Nullable Node broker)
+    public CommitFact ask(TransactionContents contents, List<PartitionQueue> asked, @Nullable Node broker)
             throws InterruptedException {
         if (check.guarantee().orElseThrow() == Guarantee.EXACTLY_ONCE) {
             int deliveries =

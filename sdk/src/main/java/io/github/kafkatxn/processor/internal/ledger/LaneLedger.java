@@ -4,8 +4,8 @@ import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.StopReasons;
-import io.github.kafkatxn.processor.internal.ledger.core.Check;
 import io.github.kafkatxn.processor.internal.ledger.core.Claim;
+import io.github.kafkatxn.processor.internal.ledger.core.ClaimCheck;
 import io.github.kafkatxn.processor.internal.ledger.core.OffsetRanges;
 import io.github.kafkatxn.processor.internal.ledger.core.Standing;
 import io.github.kafkatxn.processor.internal.ledger.core.TransactionClaims;
@@ -154,7 +154,7 @@ public final class LaneLedger {
         }
     }
 
-    private TxnError error(TopicPartition input, Check check) {
+    private TxnError error(TopicPartition input, ClaimCheck check) {
         TopicPartition ledger = topics.ledgerOf(input);
         String reason = switch (check) {
             case RIVAL -> "an earlier claim in " + ledger + " has one of the records. " + Remedies.FINISHED_BEFORE;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param unusedTransactionalId has the same prefix as the ids of the processor, but no producer uses it
  */
 public record Needs(
-        GroupTopics group,
+        CheckedGroup group,
         Collection<String> outputTopics,
         @Nullable Share share,
         String unusedTransactionalId,

@@ -44,7 +44,7 @@ final class RetryCheck {
 
     private final ClusterAdmin admin;
     private final Map<String, Object> client;
-    private final GroupTopics group;
+    private final CheckedGroup group;
     private final Deadline deadline;
     private final BooleanSupplier cancelled;
     private final Findings findings;

@@ -45,12 +45,12 @@ public interface InputCommits {
     /**
      * Asks once whether a transaction was committed. An abort or a new producer has already ended it.
      *
-     * @param witnesses with {@link Evidence#OFFSETS}, the partitions whose offsets the answer must have
+     * @param asked with {@link Evidence#OFFSETS}, the partitions whose offsets the answer must have
      * @param broker the broker to ask; null for the one that the cluster names
      * @return {@code Offsets} or {@code Settled}
      * @throws KafkaException if there is no answer. The lane asks again after a back-off
      */
-    CommitFact ask(TransactionContents contents, List<PartitionQueue> witnesses, @Nullable Node broker)
+    CommitFact ask(TransactionContents contents, List<PartitionQueue> asked, @Nullable Node broker)
             throws InterruptedException;
 
     /**
@@ -59,7 +59,7 @@ public interface InputCommits {
      * @return the error, or null
      */
     default @Nullable TxnError addProbe(
-            Transaction<?, ?> transaction, TransactionContents contents, List<PartitionQueue> witnesses) {
+            Transaction<?, ?> transaction, TransactionContents contents, List<PartitionQueue> asked) {
         throw new UnsupportedOperationException("only a consumer group has offsets");
     }
 }

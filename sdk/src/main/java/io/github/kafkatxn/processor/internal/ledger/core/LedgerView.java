@@ -102,22 +102,22 @@ public final class LedgerView {
     }
 
     /** Decides whether the transaction may commit that has written this claim at this offset. */
-    public Check check(Claim own, long offset) {
+    public ClaimCheck check(Claim own, long offset) {
         if (position <= offset) {
-            return Check.UNREAD;
+            return ClaimCheck.UNREAD;
         }
         if (!isComplete()) {
             // A processor trims only after it has read the cut. So that cut precedes each claim written afterwards.
-            return own.id().equals(ownClaim) ? Check.CLAIMS_LOST : Check.UNCERTAIN;
+            return own.id().equals(ownClaim) ? ClaimCheck.CLAIMS_LOST : ClaimCheck.UNCERTAIN;
         }
         if (claims.headMap(offset).values().stream()
                 .anyMatch(earlier -> earlier.records().overlaps(own.records()))) {
-            return Check.RIVAL;
+            return ClaimCheck.RIVAL;
         }
         if (own.records().first() < floor) {
-            return Check.BELOW_FLOOR;
+            return ClaimCheck.BELOW_FLOOR;
         }
-        return own.equals(claims.get(offset)) ? Check.CLEAR : Check.UNCERTAIN;
+        return own.equals(claims.get(offset)) ? ClaimCheck.CLEAR : ClaimCheck.UNCERTAIN;
     }
 
     /** Decides what to do with an input record. Read to the end first; otherwise the next check can fail again. */

@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 public final class TransactionClaims {
 
     /** The check that forbids the commit, and its input partition. */
-    public record Refusal(TopicPartition input, Check check) {}
+    public record Refusal(TopicPartition input, ClaimCheck check) {}
 
     private final Uuid id;
     private final Map<TopicPartition, Claim> claims = new LinkedHashMap<>();
-    private final Map<TopicPartition, Check> checks = new LinkedHashMap<>();
+    private final Map<TopicPartition, ClaimCheck> checks = new LinkedHashMap<>();
 
     /** @param id random; all claims of the transaction have it */
     public TransactionClaims(Uuid id) {
@@ -37,7 +37,7 @@ public final class TransactionClaims {
         Claim claim =
                 views.withView(input, view -> view.claim(id, records)).orElseGet(() -> Claim.withoutView(id, records));
         claims.put(input, claim);
-        checks.put(input, Check.UNREAD);
+        checks.put(input, ClaimCheck.UNREAD);
         return claim;
     }
 
@@ -48,15 +48,16 @@ public final class TransactionClaims {
      * @return false if the lane must read the view further, and call this again
      */
     public boolean check(TopicPartition input, @Nullable Long offset, LedgerView view) {
-        Check check = offset == null ? Check.UNCERTAIN : view.check(Objects.requireNonNull(claims.get(input)), offset);
+        ClaimCheck check =
+                offset == null ? ClaimCheck.UNCERTAIN : view.check(Objects.requireNonNull(claims.get(input)), offset);
         checks.put(input, check);
-        return check != Check.UNREAD;
+        return check != ClaimCheck.UNREAD;
     }
 
     /** {@return the gravest reason to abort; null only if each claim is clear} */
     public @Nullable Refusal refusal() {
         return checks.entrySet().stream()
-                .filter(entry -> entry.getValue() != Check.CLEAR)
+                .filter(entry -> entry.getValue() != ClaimCheck.CLEAR)
                 .max(Map.Entry.comparingByValue())
                 .map(entry -> new Refusal(entry.getKey(), entry.getValue()))
                 .orElse(null);

@@ -28,7 +28,7 @@ class LedgerSimulationTest {
         assertThat(eventsOf(0, 500))
                 .containsAll(
                         Arrays.stream(Disposal.values()).map(Disposal::name).toList())
-                .contains(Check.RIVAL.name(), "poll beside held records", "held record delivered again");
+                .contains(ClaimCheck.RIVAL.name(), "poll beside held records", "held record delivered again");
     }
 
     @Test
@@ -36,7 +36,8 @@ class LedgerSimulationTest {
     void furtherSeedsReachEachFaultAndEachDecision() {
         assertThat(eventsOf(Long.getLong("ledger.seed", 500), Long.getLong("ledger.seeds", 5_000)))
                 .containsAll(Arrays.stream(Fault.values()).map(Fault::name).toList())
-                .containsAll(Arrays.stream(Check.values()).map(Check::name).toList())
+                .containsAll(
+                        Arrays.stream(ClaimCheck.values()).map(ClaimCheck::name).toList())
                 .contains("reader behind the cut", "start offset below the floor");
     }
 

@@ -23,7 +23,7 @@ class LedgerViewTest {
             Claim claim = view.claim(new Uuid(1, record), OffsetRanges.of(record));
             view.read(record, claim);
 
-            assertThat(view.check(claim, record)).isEqualTo(Check.CLEAR);
+            assertThat(view.check(claim, record)).isEqualTo(ClaimCheck.CLEAR);
             assertThat(view.size()).isLessThanOrEqualTo(100);
             assertThat(view.position() - view.cut()).isLessThanOrEqualTo(100);
         }
@@ -50,7 +50,7 @@ class LedgerViewTest {
         view.read(0, Claim.withoutView(new Uuid(1, 1), OffsetRanges.of(1)));
 
         assertThat(view.check(view.claim(new Uuid(1, 2), OffsetRanges.of(2)), 0))
-                .isEqualTo(Check.UNCERTAIN);
+                .isEqualTo(ClaimCheck.UNCERTAIN);
     }
 
     @Test

@@ -385,18 +385,18 @@ final class ModelMember implements Views {
         unchecked.removeIf(partition -> views[partition] != null
                 && claims.check(INPUTS.get(partition), written.get(partition), views[partition]));
         if (!unchecked.isEmpty()) {
-            cluster.events.add(Check.UNREAD.name());
+            cluster.events.add(ClaimCheck.UNREAD.name());
             read(unchecked.get(random.nextInt(unchecked.size())));
             return;
         }
         TransactionClaims.Refusal refusal = claims.refusal();
-        Check check = refusal == null ? Check.CLEAR : refusal.check();
+        ClaimCheck check = refusal == null ? ClaimCheck.CLEAR : refusal.check();
         cluster.events.add(check.name());
-        if (refusal == null || (check == Check.BELOW_FLOOR && variant == Variant.IGNORE_THE_FLOOR)) {
+        if (refusal == null || (check == ClaimCheck.BELOW_FLOOR && variant == Variant.IGNORE_THE_FLOOR)) {
             mayCommit = true;
-        } else if (check == Check.CLAIMS_LOST) {
+        } else if (check == ClaimCheck.CLAIMS_LOST) {
             throw new Ended(cluster.hasLostClaims ? End.STOPPED : End.NEEDLESS_STOP);
-        } else if (check == Check.RIVAL && opposes(refusal.input().partition(), fences)) {
+        } else if (check == ClaimCheck.RIVAL && opposes(refusal.input().partition(), fences)) {
             unchecked.add(refusal.input().partition());
         } else {
             fail();

@@ -11,7 +11,7 @@ import java.util.function.Predicate;
  *
  * @param formerGroups matches the earlier ids of the group
  */
-public record GroupTopics(
+public record CheckedGroup(
         String groupId,
         boolean shareGroup,
         Predicate<String> formerGroups,

@@ -21,14 +21,14 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Marks a database transaction from its beginning until its commit. Spring itself still reports an active transaction
  * during {@code afterCommit}, when no commit follows. Only the thread of the transaction uses an instance.
  */
-final class OpenTransaction implements TransactionSynchronization, PriorityOrdered {
+final class DatabaseTransactionMark implements TransactionSynchronization, PriorityOrdered {
     private final Object resourceKey;
     private final TransactionStatus status;
     private final BooleanSupplier isActiveInJpa;
     private boolean committed;
     private Runnable beforeSuspend = () -> {};
 
-    private OpenTransaction(DataSource dataSource, TransactionStatus status, BooleanSupplier isActiveInJpa) {
+    private DatabaseTransactionMark(DataSource dataSource, TransactionStatus status, BooleanSupplier isActiveInJpa) {
         this.status = status;
         this.isActiveInJpa = isActiveInJpa;
         this.resourceKey = TransactionManagers.resourceKey(dataSource);
@@ -54,7 +54,7 @@ final class OpenTransaction implements TransactionSynchronization, PriorityOrder
                     && status.isNewTransaction()
                     && TransactionSynchronizationManager.isSynchronizationActive()) {
                 TransactionSynchronizationManager.registerSynchronization(
-                        new OpenTransaction(dataSource, status, activityInJpa()));
+                        new DatabaseTransactionMark(dataSource, status, activityInJpa()));
             }
         }
 
@@ -71,15 +71,15 @@ final class OpenTransaction implements TransactionSynchronization, PriorityOrder
     }
 
     /** {@return the innermost transaction of this thread, if it belongs to the data source and has not ended} */
-    static Optional<OpenTransaction> of(DataSource dataSource) {
+    static Optional<DatabaseTransactionMark> of(DataSource dataSource) {
         Object key = TransactionManagers.resourceKey(dataSource);
         if (!TransactionSynchronizationManager.isSynchronizationActive()
                 || !TransactionSynchronizationManager.hasResource(key)) {
             return Optional.empty();
         }
         return TransactionSynchronizationManager.getSynchronizations().stream()
-                .filter(OpenTransaction.class::isInstance)
-                .map(OpenTransaction.class::cast)
+                .filter(DatabaseTransactionMark.class::isInstance)
+                .map(DatabaseTransactionMark.class::cast)
                 .filter(open -> !open.committed && open.resourceKey.equals(key) && open.isActiveInJpa.getAsBoolean())
                 .findFirst();
     }

@@ -1,7 +1,7 @@
 package io.github.kafkatxn.processor.internal.ledger.core;
 
 /** What the ledger says about a lane's own claim. The transaction commits only if each of its claims is clear. */
-public enum Check {
+public enum ClaimCheck {
     /** The lane must read further. */
     UNREAD,
     /** No other transaction can commit these records. */
