@@ -27,6 +27,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.RecordDeserializationException;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
@@ -60,6 +63,9 @@ final class GroupSource<K, V, P, Q> implements Source<K, V, LoopOutputs<P, Q>>, 
 
     /** The exception of a poll in a transaction. The loop first commits the records before it. */
     private @Nullable KafkaException postponed;
+
+    /** The exception of a poll that may have moved past records without returning them. The consumer is unusable. */
+    private @Nullable KafkaException failedPoll;
 
     GroupSource(
             LoopConsumerSettings settings,
@@ -102,8 +108,12 @@ final class GroupSource<K, V, P, Q> implements Source<K, V, LoopOutputs<P, Q>>, 
         if (consumer != null && renewal.beginIfDue(() -> member == null ? "" : member.memberId())) {
             close(ConsumerRenewal.CLOSE_TIMEOUT);
         }
-        if (mustReplace) {
-            // A new consumer has no fetched records, positions or leader epochs of a deleted topic.
+        if (failedPoll instanceof AuthenticationException refusal) {
+            // The renewal will replace this consumer. It waits longer each time, because each one rebalances the group.
+            throw refusal;
+        }
+        if (mustReplace || failedPoll != null) {
+            // A new consumer starts at the group's offsets, and has no records or leader epochs of a deleted topic.
             close();
             mustReplace = false;
         }
@@ -149,7 +159,7 @@ final class GroupSource<K, V, P, Q> implements Source<K, V, LoopOutputs<P, Q>>, 
 
     /** Polls, and takes at most this many records into the transaction. The others come again. */
     private List<ConsumerRecord<K, V>> take(Duration timeout, int limit) {
-        ConsumerRecords<K, V> polled = consumer().poll(timeout);
+        ConsumerRecords<K, V> polled = pollConsumer(timeout);
         lastPollSize = polled.count();
         // All positions first, so that the loop can seek back if one of the later calls throws.
         for (TopicPartition partition : polled.partitions()) {
@@ -164,6 +174,18 @@ final class GroupSource<K, V, P, Q> implements Source<K, V, LoopOutputs<P, Q>>, 
         } catch (KafkaException e) {
             // The transaction would skip these records if it continued.
             throw new TxnException(LoopErrors.of(e));
+        }
+    }
+
+    /** The classic consumer first takes the records, and can then fail when it prepares its next fetches. */
+    private ConsumerRecords<K, V> pollConsumer(Duration timeout) {
+        try {
+            return consumer().poll(timeout);
+        } catch (RecordDeserializationException | InterruptException beforeRecords) {
+            throw beforeRecords;
+        } catch (KafkaException e) {
+            failedPoll = e;
+            throw e;
         }
     }
 
@@ -262,6 +284,7 @@ final class GroupSource<K, V, P, Q> implements Source<K, V, LoopOutputs<P, Q>>, 
             Utils.closeQuietly(() -> closing.close(CloseOptions.timeout(timeout)), "consumer");
         }
         consumer = null;
+        failedPoll = null;
         firsts.clear();
         paused.revokedAll();
     }
