@@ -33,9 +33,6 @@ final class InputTopicIds {
     private final Map<String, Uuid> ids = new HashMap<>();
     private final Set<String> recreated = new HashSet<>();
 
-    /** A broker with old metadata can still report these ids. */
-    private final Set<Uuid> former = new HashSet<>();
-
     private Deadline nextCheck = Deadline.in(CHECK_INTERVAL);
     private @Nullable Answer<Answers<String, TopicDescription>> check;
 
@@ -63,7 +60,7 @@ final class InputTopicIds {
         Set<String> changed = new HashSet<>();
         now.forEach((topic, id) -> {
             if (isNew(topic, id)) {
-                former.add(ids.put(topic, id));
+                ids.put(topic, id);
                 changed.add(topic);
             }
             ids.putIfAbsent(topic, id);
@@ -103,10 +100,10 @@ final class InputTopicIds {
         });
     }
 
-    /** A cluster without topic ids reports zero. */
+    /** A cluster without topic ids reports zero. The old id of a stale broker only costs another new consumer. */
     private boolean isNew(String topic, Uuid id) {
         Uuid known = ids.getOrDefault(topic, Uuid.ZERO_UUID);
-        return !known.equals(Uuid.ZERO_UUID) && !id.equals(Uuid.ZERO_UUID) && !id.equals(known) && !former.contains(id);
+        return !known.equals(Uuid.ZERO_UUID) && !id.equals(Uuid.ZERO_UUID) && !id.equals(known);
     }
 
     private Answers<String, TopicDescription> describe(Collection<String> some) {

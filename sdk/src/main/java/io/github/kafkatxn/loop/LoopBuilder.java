@@ -103,7 +103,7 @@ public final class LoopBuilder<K, V> {
                 configured(valueDeserializer, input, false)));
         Wakeup wakeup = new Wakeup();
         LoopProducer<K, V> producer = new LoopProducer<>(settings, producers, wakeup);
-        ClusterAdmin admin = admin(input, wakeup);
+        ClusterAdmin admin = admin(input, producer, wakeup);
         return new TransactionalLoop<>(
                 producer,
                 new GroupSource<>(input, consumers, producer, admin, wakeup),
@@ -118,7 +118,8 @@ public final class LoopBuilder<K, V> {
      * acquires no record.
      *
      * <p>After an abort, the loop repeats the records without another delivery while it holds their locks. <strong>The
-     * broker drops a record after its last delivery</strong>, so handle a record that always fails in your code.
+     * broker drops a record after its last delivery</strong>, so handle a record that always fails in your code. The loop
+     * renews no locks, so a failure that outlasts them, such as an outage, uses up a delivery too.
      *
      * @param groupId the id of the group
      * @param topics the input topics
@@ -140,7 +141,7 @@ public final class LoopBuilder<K, V> {
         LoopConsumerSettings input = LoopConsumerSettings.of(settings, properties, groupId, topics, true);
         Wakeup wakeup = new Wakeup();
         LoopProducer<K, V> producer = new LoopProducer<>(settings, producers, wakeup);
-        ClusterAdmin admin = admin(input, wakeup);
+        ClusterAdmin admin = admin(input, producer, wakeup);
         Source<I, J, ShareOutputs<K, V>> source = new ShareSource<>(
                 new ShareStart(input, admin, configuresGroup),
                 new ConsumerRenewal(input, true),
@@ -152,8 +153,9 @@ public final class LoopBuilder<K, V> {
         return new TransactionalLoop<>(producer, source, admin, wakeup, new TransactionSize(1));
     }
 
-    private static ClusterAdmin admin(LoopConsumerSettings input, Wakeup wakeup) {
-        return ClusterAdmin.lasting(Bootstrap.connectionProperties(input.properties()), waited -> wakeup.isSet());
+    /** A wakeup ends a wait for the brokers, but not one that a commit needs. */
+    private static ClusterAdmin admin(LoopConsumerSettings input, LoopProducer<?, ?> producer, Wakeup wakeup) {
+        return ClusterAdmin.lasting(Bootstrap.connectionProperties(input.properties()), waited -> wakeup.isSet() && !producer.isInTransaction());
     }
 
     private static <T> Deserializer<T> configured(

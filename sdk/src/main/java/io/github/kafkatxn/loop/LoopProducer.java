@@ -110,6 +110,10 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
         return transaction;
     }
 
+    boolean isInTransaction() {
+        return open != null;
+    }
+
     Sender sender() {
         return new Sender(Objects.requireNonNull(open));
     }

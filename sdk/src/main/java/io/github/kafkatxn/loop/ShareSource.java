@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class ShareSource<K, V, P, Q> implements Source<K, V, ShareOutputs<P, Q>> {
     private static final int DEFAULT_LOCK_MILLIS = 30_000;
 
-    private final Supplier<TransactionalShareConsumer<byte[], byte[]>> factory;
+    private final ShareStart start;
     private final ConsumerRenewal renewal;
     private final Deserializer<K> keys;
     private final Deserializer<V> values;
@@ -55,15 +55,14 @@ final class ShareSource<K, V, P, Q> implements Source<K, V, ShareOutputs<P, Q>> 
     private Deadline locks = Deadline.in(Duration.ofMillis(DEFAULT_LOCK_MILLIS));
     private boolean mustReplace;
 
-    /** @param factory checks the brokers, and returns a consumer that has subscribed */
     ShareSource(
-            Supplier<TransactionalShareConsumer<byte[], byte[]>> factory,
+            ShareStart start,
             ConsumerRenewal renewal,
             Deserializer<K> keys,
             Deserializer<V> values,
             LoopProducer<P, Q> producer,
             Wakeup wakeup) {
-        this.factory = factory;
+        this.start = start;
         this.renewal = renewal;
         this.keys = keys;
         this.values = values;
@@ -76,6 +75,7 @@ final class ShareSource<K, V, P, Q> implements Source<K, V, ShareOutputs<P, Q>> 
         recover();
         Deadline deadline = Deadline.in(timeout);
         while (acquired.isEmpty()) {
+            start.checkTopicsInBackground();
             consumer().limitAcquisition(limit);
             acquired.addAll(
                     Polls.records(consumer().poll(deadline.within(Wakeup.STEP).remaining())));
@@ -102,7 +102,7 @@ final class ShareSource<K, V, P, Q> implements Source<K, V, ShareOutputs<P, Q>> 
         }
         if (consumer == null) {
             renewal.requireAccess();
-            consumer = factory.get();
+            consumer = start.newConsumer();
             renewal.watch(consumer.metrics().values());
         }
         if (pending != null) {

@@ -22,26 +22,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Creates the share consumers of a loop. It checks the brokers first, because each poll uses up deliveries. */
-final class ShareStart implements Supplier<TransactionalShareConsumer<byte[], byte[]>> {
+final class ShareStart {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionalLoop.class);
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
     private final LoopConsumerSettings settings;
     private final ClusterAdmin admin;
+    private final InputTopicIds topics;
     private final boolean configuresGroup;
     private boolean checked;
 
     ShareStart(LoopConsumerSettings settings, ClusterAdmin admin, boolean configuresGroup) {
         this.settings = settings;
         this.admin = admin;
+        this.topics = new InputTopicIds(admin, settings.topics());
         this.configuresGroup = configuresGroup;
     }
 
-    @Override
-    public TransactionalShareConsumer<byte[], byte[]> get() {
+    /** Throws if an input topic is missing or recreated. The consumer may never receive the new topic. */
+    void checkTopicsInBackground() {
+        topics.checkInBackground();
+    }
+
+    /** {@return a consumer that has subscribed} */
+    TransactionalShareConsumer<byte[], byte[]> newConsumer() {
         if (!checked) {
             requireTransactionalAcknowledgements();
-            new InputTopicIds(admin, settings.topics()).refresh();
             if (configuresGroup) {
                 configureGroup();
             } else {
@@ -49,6 +55,7 @@ final class ShareStart implements Supplier<TransactionalShareConsumer<byte[], by
             }
             checked = true;
         }
+        topics.refresh();
         TransactionalShareConsumer<byte[], byte[]> consumer = settings.create(() -> TransactionalShareConsumer.create(
                 settings.properties(), new ByteArrayDeserializer(), new ByteArrayDeserializer()));
         try {

@@ -129,6 +129,21 @@ class ShareLoopTest extends LoopFixture {
     }
 
     @Test
+    @Tag("exhaustive")
+    void aRecreatedInputGetsANewConsumer() {
+        startWithJobs();
+        var loop = shareLoop();
+        runUntil(loop, work, () -> outputs().size() >= JOBS);
+
+        recreateInput(1);
+        produce(JOBS, 2 * JOBS);
+        runUntil(loop, work, () -> errors.stream().anyMatch(e -> e.action() == Action.ABORT_AND_RESET_POSITIONS));
+        runUntil(loop, work, () -> outputs().size() >= 2 * JOBS);
+
+        assertThat(outputs()).containsExactlyInAnyOrderElementsOf(values(0, 2 * JOBS));
+    }
+
+    @Test
     void aJobIsReleasedOrRejectedOnlyWithoutOutputs() {
         startWithJobs();
 
