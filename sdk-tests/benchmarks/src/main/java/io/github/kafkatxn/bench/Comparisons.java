@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** Compares each {@link Candidate} with the others, in a backlog or at fixed rates. */
 final class Comparisons {
     /** Small records for a backlog that outlasts a measurement on 2 cores. */
-    static final int RECORDS = 2_000_000;
+    static final int RECORDS = 3_000_000;
 
     /** Slow candidates need no more time than quick ones. In so short a time, a slow start would weigh too much. */
     private static final Throughput.Window WINDOW = new Throughput.Window(Duration.ofSeconds(1), Duration.ofSeconds(2));
