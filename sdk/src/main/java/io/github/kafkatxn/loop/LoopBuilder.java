@@ -118,8 +118,8 @@ public final class LoopBuilder<K, V> {
      * acquires no record.
      *
      * <p>After an abort, the loop repeats the records without another delivery while it holds their locks. <strong>The
-     * broker drops a record after its last delivery</strong>, so handle a record that always fails in your code. The loop
-     * renews no locks, so a failure that outlasts them, such as an outage, uses up a delivery too.
+     * broker drops a record after its last delivery</strong>, so handle a record that always fails in your code. The
+     * loop renews no locks, so a failure that outlasts them, such as an outage, uses up a delivery too.
      *
      * @param groupId the id of the group
      * @param topics the input topics
@@ -155,7 +155,9 @@ public final class LoopBuilder<K, V> {
 
     /** A wakeup ends a wait for the brokers, but not one that a commit needs. */
     private static ClusterAdmin admin(LoopConsumerSettings input, LoopProducer<?, ?> producer, Wakeup wakeup) {
-        return ClusterAdmin.lasting(Bootstrap.connectionProperties(input.properties()), waited -> wakeup.isSet() && !producer.isInTransaction());
+        return ClusterAdmin.lasting(
+                Bootstrap.connectionProperties(input.properties()),
+                waited -> wakeup.isSet() && !producer.isInTransaction());
     }
 
     private static <T> Deserializer<T> configured(
