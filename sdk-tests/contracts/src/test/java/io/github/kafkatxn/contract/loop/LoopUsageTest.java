@@ -34,6 +34,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What an application can do with a loop, and what its own mistakes cause. */
 class LoopUsageTest extends LoopFixture {
@@ -239,6 +240,33 @@ class LoopUsageTest extends LoopFixture {
         assertThat(errors.get(errors.size() - 1).message())
                 .contains("offset 0 of in-0", "increase transaction.timeout.ms");
         assertThat(outputs()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "consumer"})
+    void workThatOutlastsThePollIntervalIsRepeated(String protocol) {
+        start(ClusterSettings.builder().nodeProperty("group.consumer.heartbeat.interval.ms", 100));
+        var builder = builder(settings("t"))
+                .consumerProperty("group.protocol", protocol)
+                .consumerProperty("max.poll.interval.ms", 1000);
+        var loop =
+                consume(protocol.equals("classic") ? builder.consumerProperty("heartbeat.interval.ms", 100) : builder);
+        produce(0, 4);
+        AtomicBoolean wasSlow = new AtomicBoolean();
+
+        runUntil(
+                loop,
+                (records, outputs) -> {
+                    COPY.process(records, outputs);
+                    if (!wasSlow.getAndSet(true)) {
+                        eventually("the member leaves")
+                                .until(() -> cluster.state().groups().stream().allMatch(group -> group.members() == 0));
+                    }
+                },
+                () -> outputs().contains("3"));
+
+        assertThat(errors).isNotEmpty();
+        assertThat(outputs()).isEqualTo(values(0, 4));
     }
 
     private void awaitTimeout() {

@@ -1,0 +1,84 @@
+package io.github.kafkatxn.loop;
+
+import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.TopicRecord;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionalProducer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Kafka's classic consumer takes the records of a poll before it prepares its next fetches, which can throw. No broker
+ * can time that, so this test builds the loop around a consumer that does it.
+ */
+@WithKafka
+@Timeout(120)
+class FailedPollTest {
+    private final AtomicBoolean hasFailed = new AtomicBoolean();
+
+    @Test
+    void theRecordsThatAFailedPollHasTakenComeAgain(ReferenceCluster kafka) {
+        kafka.createTopics("in:1", "out:1");
+        kafka.produce("in", "k", "a");
+        kafka.produce("in", "k", "b");
+
+        try (var loop = loop(kafka.bootstrapServers())) {
+            eventually("the last output").until(() -> {
+                loop.transact(
+                        Duration.ofMillis(50),
+                        (records, outputs) ->
+                                records.forEach(r -> outputs.send(new ProducerRecord<>("out", r.value()))));
+                return kafka.records("out").stream()
+                        .anyMatch(output -> output.value().equals("b"));
+            });
+        }
+
+        assertThat(hasFailed).isTrue();
+        assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("a", "b");
+    }
+
+    private TransactionalLoop<String, String, LoopOutputs<String, String>> loop(String servers) {
+        var settings = ProducerSettings.builder()
+                .bootstrapServers(servers)
+                .transactionalId("t")
+                .build();
+        var input = LoopConsumerSettings.of(settings, Map.of("max.poll.records", 1), "g", List.of("in"), false);
+        Wakeup wakeup = new Wakeup();
+        LoopProducer<String, String> producer = new LoopProducer<>(
+                settings,
+                chosen -> TransactionalProducer.create(chosen, StringSerializer::new, StringSerializer::new),
+                wakeup);
+        ClusterAdmin admin = ClusterAdmin.open(Map.of("bootstrap.servers", servers));
+        var source = new GroupSource<>(input, () -> consumer(input), producer, admin, wakeup);
+        return new TransactionalLoop<>(producer, source, admin, wakeup, new TransactionSize(Integer.MAX_VALUE));
+    }
+
+    private Consumer<String, String> consumer(LoopConsumerSettings input) {
+        return new KafkaConsumer<>(input.properties(), new StringDeserializer(), new StringDeserializer()) {
+            @Override
+            public ConsumerRecords<String, String> poll(Duration timeout) {
+                ConsumerRecords<String, String> records = super.poll(timeout);
+                if (!records.isEmpty() && !hasFailed.getAndSet(true)) {
+                    throw new TimeoutException("after the records were taken");
+                }
+                return records;
+            }
+        };
+    }
+}
