@@ -10,7 +10,7 @@ import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.ClusterCheck;
 import io.github.kafkatxn.processor.internal.cluster.PatternCheck;
 import io.github.kafkatxn.processor.internal.cluster.ProcessorTopics;
-import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.processor.internal.ledger.Ledgers;
 import io.github.kafkatxn.processor.internal.preflight.Preflight;
 import io.github.kafkatxn.processor.internal.settings.Checks;

@@ -17,7 +17,7 @@ import io.github.kafkatxn.processor.internal.commit.OutputQuestions;
 import io.github.kafkatxn.processor.internal.core.LaneCore;
 import io.github.kafkatxn.processor.internal.core.Phase;
 import io.github.kafkatxn.processor.internal.core.StatusView;
-import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.processor.internal.input.ConsumerFactory;
 import io.github.kafkatxn.processor.internal.input.GroupInput;
 import io.github.kafkatxn.processor.internal.input.Input;

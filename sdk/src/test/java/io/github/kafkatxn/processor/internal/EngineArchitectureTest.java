@@ -19,6 +19,7 @@ class EngineArchitectureTest {
     private static final String API = "io.github.kafkatxn.processor";
     private static final String ENGINE = API + ".internal";
     private static final String CORE = ENGINE + ".core";
+    private static final String CORE_AND_BELOW = CORE + "..";
     private static final String RULES = ENGINE + ".rules";
     private static final String LEDGER_CORE = ENGINE + ".ledger.core";
 
@@ -46,7 +47,7 @@ class EngineArchitectureTest {
             .layer("rules")
             .definedBy(RULES)
             .layer("core")
-            .definedBy(CORE)
+            .definedBy(CORE_AND_BELOW)
             .whereLayer("lane")
             .mayNotBeAccessedByAnyLayer()
             .whereLayer("input")
@@ -81,7 +82,7 @@ class EngineArchitectureTest {
     @ArchTest
     static final ArchRule theCoreUsesOnlyValues = classes()
             .that()
-            .resideInAnyPackage(CORE, RULES, LEDGER_CORE)
+            .resideInAnyPackage(CORE_AND_BELOW, RULES, LEDGER_CORE)
             .should()
             .onlyDependOnClassesThat()
             .haveNameMatching(String.join(
@@ -102,7 +103,7 @@ class EngineArchitectureTest {
     static final ArchRule theCoreHasNoSynchronization = noMembers()
             .that()
             .areDeclaredInClassesThat()
-            .resideInAnyPackage(CORE, RULES, LEDGER_CORE)
+            .resideInAnyPackage(CORE_AND_BELOW, RULES, LEDGER_CORE)
             .and()
             .doNotHaveModifier(JavaModifier.SYNTHETIC)
             .should()

@@ -2,8 +2,8 @@ package io.github.kafkatxn.processor.internal.cluster;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.kafkatxn.internal.failure.AccessRefusals;
-import io.github.kafkatxn.processor.internal.core.ClusterFailures;
 import io.github.kafkatxn.processor.internal.core.TransactionContents;
+import io.github.kafkatxn.processor.internal.rules.ClusterFailures;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;

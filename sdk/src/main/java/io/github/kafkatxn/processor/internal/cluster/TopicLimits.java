@@ -2,7 +2,7 @@ package io.github.kafkatxn.processor.internal.cluster;
 
 import io.github.kafkatxn.internal.record.RecordSize;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
-import io.github.kafkatxn.processor.internal.core.NoAnswerException;
+import io.github.kafkatxn.processor.internal.core.failure.NoAnswerException;
 import io.github.kafkatxn.processor.internal.shell.Clock;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.core;
 
 import io.github.kafkatxn.processor.internal.core.RetryData.Batching;
+import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
 import java.util.Comparator;
 import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;

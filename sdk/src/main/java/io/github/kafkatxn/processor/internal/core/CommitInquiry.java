@@ -14,6 +14,7 @@ import io.github.kafkatxn.processor.internal.core.CommitStep.BackOff;
 import io.github.kafkatxn.processor.internal.core.CommitStep.Probe;
 import io.github.kafkatxn.processor.internal.core.CommitStep.Replace;
 import io.github.kafkatxn.processor.internal.core.CommitStep.Stop;
+import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;

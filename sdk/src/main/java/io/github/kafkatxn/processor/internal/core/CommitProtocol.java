@@ -20,6 +20,7 @@ import io.github.kafkatxn.processor.internal.core.CommitStep.ReportFailure;
 import io.github.kafkatxn.processor.internal.core.CommitStep.SendAgain;
 import io.github.kafkatxn.processor.internal.core.CommitStep.Stop;
 import io.github.kafkatxn.processor.internal.core.CommitStep.Wait;
+import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;

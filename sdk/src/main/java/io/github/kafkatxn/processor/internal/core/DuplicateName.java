@@ -3,6 +3,7 @@ package io.github.kafkatxn.processor.internal.core;
 import io.github.kafkatxn.internal.failure.FencingCounter;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
+import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.result.TxnError;
 import java.util.List;
 import org.apache.kafka.common.errors.InvalidProducerEpochException;

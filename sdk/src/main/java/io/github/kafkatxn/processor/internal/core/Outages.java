@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor.internal.core;
 
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
+import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -22,6 +22,29 @@
  *   <li>{@code committed} removes the record. After {@code notCommitted}, a producer sends the same outputs again.
  *       {@code OutputInquiry} returns a record whose output a topic has refused to the workers.
  * </ol>
+ *
+ * <p>The classes share one package, because they change records, partitions and transactions through members that the
+ * threads of the lane must not reach. A value about failures that needs none of this state belongs in
+ * {@code core.failure}, and such a decision in {@code rules}. The classes by subject:
+ *
+ * <ul>
+ *   <li>The lane: {@code LaneCore}, {@code CoreSettings}, {@code Phase}, {@code CoreView}, {@code InputView},
+ *       {@code WorkerView}, {@code ProducerView}, {@code StatusView}, {@code Blocker}, {@code State}, {@code Times}.
+ *   <li>Records: {@code BufferedRecord}, {@code RecordState}, {@code Result}, {@code PartitionQueue},
+ *       {@code PartitionRules}, {@code Ownership}, {@code MemoryBudget}.
+ *   <li>Reading: {@code Reading}, {@code ReadState}, {@code Hold}, {@code AcquisitionSize}, {@code AcquisitionRoom},
+ *       {@code SurplusRecords}.
+ *   <li>Scheduling: {@code Scheduler}, {@code Backlog}, {@code KeyLines}, {@code Task}, {@code Run},
+ *       {@code Transforms}, {@code Throttle}, {@code RateLimit}, {@code Concurrency}, {@code BatchSize}.
+ *   <li>Failures: {@code Verdict}, {@code Consequence}, {@code Fate}, {@code History}, {@code RetryData},
+ *       {@code RetryQueue}, {@code RetryDelays}, {@code Places}, {@code Outages}, {@code MissingTopicException},
+ *       {@code DeadLetterGuard}, {@code FailureRun}, {@code Suspects}, {@code Witnesses}.
+ *   <li>Sending: {@code Turns}, {@code TurnState}, {@code SendStep}, {@code TransactionContents}, {@code Pace},
+ *       {@code Packing}, {@code CommitInterval}, {@code QuotaEstimate}.
+ *   <li>Commits: {@code CommitProtocol}, {@code CommitStep}, {@code CommitFact}, {@code CommitRules},
+ *       {@code CommitInquiry}, {@code CommitOutcome}, {@code OutputInquiry}, {@code FailedOutput},
+ *       {@code OutputFinding}, {@code DuplicateName}.
+ * </ul>
  */
 @NullMarked
 package io.github.kafkatxn.processor.internal.core;

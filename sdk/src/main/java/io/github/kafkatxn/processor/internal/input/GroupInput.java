@@ -9,7 +9,7 @@ import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.InputView;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
-import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.processor.internal.settings.RetrySteps;
 import io.github.kafkatxn.processor.internal.shell.InputCommits;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;

@@ -4,7 +4,7 @@ import io.github.kafkatxn.processor.WaitReason;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.Hold;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
-import io.github.kafkatxn.processor.internal.core.RetryOrigin;
+import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
 import io.github.kafkatxn.processor.internal.rules.RetryOwnership;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.MovedRecord;

@@ -7,7 +7,7 @@ import io.github.kafkatxn.processor.internal.cluster.ClusterCheck;
 import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.InputView;
-import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.processor.internal.ledger.LaneLedger;
 import io.github.kafkatxn.processor.internal.shell.InputCommits;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;

@@ -3,7 +3,7 @@ package io.github.kafkatxn.processor.internal.ledger;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
-import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.processor.internal.ledger.core.Claim;
 import io.github.kafkatxn.processor.internal.ledger.core.ClaimCheck;
 import io.github.kafkatxn.processor.internal.ledger.core.OffsetRanges;

@@ -1,7 +1,7 @@
 package io.github.kafkatxn.processor.internal.rules;
 
 import io.github.kafkatxn.internal.failure.Causes;
-import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import java.nio.channels.ClosedChannelException;
 import java.util.Set;
 import java.util.regex.Pattern;

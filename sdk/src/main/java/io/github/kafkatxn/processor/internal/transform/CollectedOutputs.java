@@ -8,7 +8,7 @@ import io.github.kafkatxn.internal.record.RecordSizeLimit;
 import io.github.kafkatxn.processor.Outputs;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
-import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.tracing.internal.Hooks;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
-import io.github.kafkatxn.processor.internal.core.StopReasons;
+import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;

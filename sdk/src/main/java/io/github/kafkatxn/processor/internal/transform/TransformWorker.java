@@ -2,8 +2,8 @@ package io.github.kafkatxn.processor.internal.transform;
 
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.Result;
-import io.github.kafkatxn.processor.internal.core.StopReasons;
 import io.github.kafkatxn.processor.internal.core.Task;
+import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.processor.internal.settings.TopicTransform;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.LogContext;

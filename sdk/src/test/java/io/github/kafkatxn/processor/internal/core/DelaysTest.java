@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.WaitReason;
+import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
 import io.github.kafkatxn.processor.internal.rules.FailureRules;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 package io.github.kafkatxn.processor.internal.simulation;
 
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
-import io.github.kafkatxn.processor.internal.core.ClusterFailures;
 import io.github.kafkatxn.processor.internal.core.LaneCore;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.core.Phase;
 import io.github.kafkatxn.processor.internal.core.Result;
-import io.github.kafkatxn.processor.internal.core.RetryOrigin;
 import io.github.kafkatxn.processor.internal.core.Task;
+import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
+import io.github.kafkatxn.processor.internal.rules.ClusterFailures;
 import io.github.kafkatxn.processor.internal.rules.FirstStart;
 import io.github.kafkatxn.processor.internal.simulation.ModelBroker.Entry;
 import java.util.ArrayDeque;

@@ -1,7 +1,6 @@
 package io.github.kafkatxn.processor.internal.simulation;
 
 import io.github.kafkatxn.processor.StopReason;
-import io.github.kafkatxn.processor.internal.core.ClusterFailures;
 import io.github.kafkatxn.processor.internal.core.CommitFact;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Failed;
 import io.github.kafkatxn.processor.internal.core.CommitFact.PartitionCounts;
@@ -37,6 +36,7 @@ import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.core.SendStep;
 import io.github.kafkatxn.processor.internal.core.Times;
 import io.github.kafkatxn.processor.internal.core.TransactionContents;
+import io.github.kafkatxn.processor.internal.rules.ClusterFailures;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.LinkedHashMap;

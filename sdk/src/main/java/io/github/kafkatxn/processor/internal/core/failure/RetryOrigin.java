@@ -1,4 +1,4 @@
-package io.github.kafkatxn.processor.internal.core;
+package io.github.kafkatxn.processor.internal.core.failure;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package io.github.kafkatxn.processor.internal.core;
+package io.github.kafkatxn.processor.internal.core.failure;
 
 /** No broker has described an output topic. The record waits and is tried again. */
 public final class NoAnswerException extends RuntimeException {

@@ -1,10 +1,12 @@
-package io.github.kafkatxn.processor.internal.core;
+package io.github.kafkatxn.processor.internal.rules;
 
 import io.github.kafkatxn.internal.config.ClientCreationException;
 import io.github.kafkatxn.internal.failure.AccessRefusals;
 import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
+import io.github.kafkatxn.processor.internal.core.CoreSettings;
+import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
