@@ -60,8 +60,8 @@ public class OutageException extends RuntimeException {
      * number with each success.
      *
      * <p>The lane repeats a refused call of a {@link BatchTransform} as a batch. The other system may count records
-     * instead of calls, so the lane halves its batches after every third refusal without a success. Each success lets
-     * them grow by a tenth.
+     * instead of calls, so the lane halves its batches after every third refusal without the success of an equally
+     * large batch. Each full batch that succeeds lets them grow by a tenth.
      *
      * @param message what has failed, for the log
      * @param cause the exception behind it, or null

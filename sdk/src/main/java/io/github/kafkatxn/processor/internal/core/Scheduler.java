@@ -145,9 +145,9 @@ final class Scheduler {
         }
     }
 
-    void succeeded() {
+    void succeeded(int records) {
         concurrency.succeeded();
-        batchSize.succeeded();
+        batchSize.succeeded(records);
     }
 
     /** Only this many of the first records of a task have reached the transform. */

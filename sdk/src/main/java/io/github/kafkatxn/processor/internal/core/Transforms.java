@@ -41,7 +41,7 @@ final class Transforms {
             finish(record, i == count - 1 ? result : Result.NONE, task.startedAt, now);
         }
         if (!result.hasFailed()) {
-            scheduler.succeeded();
+            scheduler.succeeded(count);
         }
         end(task);
     }
@@ -69,7 +69,7 @@ final class Transforms {
             scheduler.called(task, 0);
         } else {
             scheduler.called(task, results.size());
-            scheduler.succeeded();
+            scheduler.succeeded(results.size());
         }
         if (outages.since(task.first).isPresent()) {
             // A pause has prevented the attempt, so the record still waits for the end of its outage.

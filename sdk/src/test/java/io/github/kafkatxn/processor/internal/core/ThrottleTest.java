@@ -234,6 +234,25 @@ class ThrottleTest extends CoreFixture {
     }
 
     @Test
+    void smallBatchesThatSucceedDoNotKeepALargeOneFromBeingHalved() {
+        core = lane(1);
+        PartitionQueue backlog = assign("in", PartitionRules.ofBatches(TransformOrder.KEY));
+        PartitionQueue trickle = assign("in", PartitionRules.ofBatches(TransformOrder.KEY));
+        poll(backlog, 250);
+        List<Integer> sizes = new ArrayList<>();
+
+        for (int i = 0; i < 9; i++) {
+            Task task = awaitTask();
+            sizes.add(task.records.size());
+            poll(trickle, 3);
+            core.workers().failed(task, new Verdict.Outage(FAILURE, Duration.ZERO, true), Set.of(), ++now);
+            assertThat(transformNext()).hasSize(3);
+        }
+
+        assertThat(sizes).containsExactly(250, 250, 250, 125, 125, 125, 62, 62, 62);
+    }
+
+    @Test
     void aRepeatedBatchThatFailsForAnotherReasonIsSplit() {
         core = lane(1);
         List<BufferedRecord> records = poll(assign("in", PartitionRules.ofBatches(TransformOrder.KEY)), 3);
