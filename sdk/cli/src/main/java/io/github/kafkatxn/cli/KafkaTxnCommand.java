@@ -26,7 +26,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
             "0:Success, also of a dry run.",
             "1:A setting, a permission or a topic is wrong.",
             "2:The command line is wrong.",
-            "3:The brokers have not answered, or another replay has taken over. Repeat the command.",
+            "3:The brokers have not answered, a partition has no leader, or another replay has taken over. Repeat the command.",
             "4:The command has finished, but could not read or send some records.",
             "5:The replay was refused, because its target may be wrong."
         },
