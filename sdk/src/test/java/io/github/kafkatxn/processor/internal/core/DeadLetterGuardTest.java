@@ -346,6 +346,7 @@ class DeadLetterGuardTest extends CoreFixture {
         long start = now;
         List<Long> minutes = new ArrayList<>();
         while (minutes.size() < count) {
+            assertThat(core.workers().nextTaskAt()).as("the next attempt").isNotEqualTo(Times.NEVER);
             int before = letters.size();
             giveUpNext();
             if (letters.size() > before) {
