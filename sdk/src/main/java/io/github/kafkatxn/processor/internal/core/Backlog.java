@@ -38,14 +38,14 @@ final class Backlog {
     }
 
     /** {@return the records of the next task, at most this many; none if all must wait} */
-    List<BufferedRecord> take(MemoryBudget memory, Witnesses witnesses, boolean parallel, int most, long now) {
+    List<BufferedRecord> take(MemoryBudget memory, ReservedRecords reserved, boolean parallel, int most, long now) {
         if (rules.order() == TransformOrder.PARTITION && isRunning()) {
             return List.of();
         }
         for (BufferedRecord next = front();
                 next != null && next.dueAt() <= now && memory.hasRoomFor(next);
                 next = front()) {
-            if (keys.behindFailures > 0 && next == fresh && !keys.isFailing(next) && witnesses.keeps(next)) {
+            if (keys.behindFailures > 0 && next == fresh && !keys.isFailing(next) && reserved.keeps(next)) {
                 break;
             }
             removeFront(next);
@@ -61,10 +61,15 @@ final class Backlog {
      * unless it begins a batch.
      */
     List<BufferedRecord> takeDue(
-            BufferedRecord record, MemoryBudget memory, Witnesses witnesses, boolean parallel, int most, long now) {
+            BufferedRecord record,
+            MemoryBudget memory,
+            ReservedRecords reserved,
+            boolean parallel,
+            int most,
+            long now) {
         if (rules.order() == TransformOrder.PARTITION || record.joinsBatches() || !memory.hasRoomFor(record)) {
             putBack(record);
-            return take(memory, witnesses, parallel, record.joinsBatches() ? most : 1, now);
+            return take(memory, reserved, parallel, record.joinsBatches() ? most : 1, now);
         }
         record.moveTo(RecordState.WAITING);
         return keys.acquire(record, parallel) ? run(record, memory, 1) : List.of();

@@ -24,7 +24,7 @@ public sealed interface Fate {
     /**
      * The record moves to a retry topic.
      *
-     * @param ownFailure whether the {@link DeadLetterGuard} has blamed the record. While it fails with the same class
+     * @param ownFailure whether the {@code DeadLetterGuard} has blamed the record. While it fails with the same class
      *     of exception, it does not count again, and waits only if other records do
      */
     record Retry(String topic, int attempts, Throwable cause, boolean ownFailure) implements Failed {}

@@ -29,10 +29,10 @@ final class Scheduler {
     private final RetryQueue retries;
     private final DeadLetterGuard guard;
     private final boolean parallel;
-    private final Witnesses witnesses;
+    private final ReservedRecords reserved;
     private final Throttle throttle;
     private final Concurrency concurrency;
-    private final BatchSize batchSize = new BatchSize();
+    private final ThrottledBatches batchSize = new ThrottledBatches();
 
     /** The partitions of retry topics whose next record is not due, and when it is. */
     private final Map<PartitionQueue, Long> held = new LinkedHashMap<>();
@@ -52,7 +52,7 @@ final class Scheduler {
             DeadLetterGuard guard,
             Throttle throttle) {
         this.guard = guard;
-        this.witnesses = new Witnesses(partitions, guard);
+        this.reserved = new ReservedRecords(partitions, guard);
         this.throttle = throttle;
         this.concurrency = new Concurrency(workers);
         this.partitions = partitions;
@@ -139,7 +139,7 @@ final class Scheduler {
 
     void taskEnded() {
         concurrency.ended();
-        List<PartitionQueue> kept = witnesses.reconsider();
+        List<PartitionQueue> kept = reserved.reconsider();
         for (int i = 0; i < kept.size(); i++) {
             schedule(kept.get(i));
         }
@@ -234,7 +234,7 @@ final class Scheduler {
             due.queue.backlog.putBack(due);
             return List.of();
         }
-        return due.queue.backlog.takeDue(due, memory, witnesses, parallel, most, now);
+        return due.queue.backlog.takeDue(due, memory, reserved, parallel, most, now);
     }
 
     private List<BufferedRecord> takeInTurn(int most, long now) {
@@ -244,7 +244,7 @@ final class Scheduler {
         List<BufferedRecord> records = List.of();
         while (records.isEmpty() && !round.isEmpty()) {
             Backlog backlog = round.element().backlog;
-            records = backlog.take(memory, witnesses, parallel, most, now);
+            records = backlog.take(memory, reserved, parallel, most, now);
             turnBegan = takenInTurn == 0 ? now : turnBegan;
             takenInTurn += records.size();
             if (records.isEmpty() || backlog.front() == null) {

@@ -30,7 +30,7 @@ public sealed interface Verdict {
         }
     }
 
-    /** The record gets no further attempt now. {@link Places} says where it goes. */
+    /** The record gets no further attempt now. {@code Places} says where it goes. */
     record GiveUp(int failedAttempts, Reason reason, Throwable cause) implements Verdict {
         public enum Reason {
             /** A later attempt may succeed. */

@@ -1,10 +1,10 @@
 package io.github.kafkatxn.processor.internal.shell;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.github.kafkatxn.processor.internal.core.RateLimit;
 import io.github.kafkatxn.processor.internal.core.Task;
 import io.github.kafkatxn.processor.internal.core.Throttle;
 import io.github.kafkatxn.processor.internal.core.Times;
+import io.github.kafkatxn.processor.internal.rules.RateLimit;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 

@@ -4,7 +4,7 @@ import io.github.kafkatxn.processor.TransformOrder;
 import io.github.kafkatxn.processor.internal.core.CoreSettings;
 import io.github.kafkatxn.processor.internal.core.PartitionRules;
 import io.github.kafkatxn.processor.internal.core.Places;
-import io.github.kafkatxn.processor.internal.core.RateLimit;
+import io.github.kafkatxn.processor.internal.rules.RateLimit;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashSet;

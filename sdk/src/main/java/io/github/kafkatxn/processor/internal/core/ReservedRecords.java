@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
  * <p>So the last records of a partition wait until the guard needs a success. This delays no commit, because their
  * outputs would wait for the earlier records of the failing key anyway.
  */
-final class Witnesses {
+final class ReservedRecords {
     private final List<PartitionQueue> partitions;
     private final DeadLetterGuard guard;
     private final Set<PartitionQueue> keeping = new LinkedHashSet<>();
     private @Nullable BufferedRecord lastCalled;
 
-    Witnesses(List<PartitionQueue> partitions, DeadLetterGuard guard) {
+    ReservedRecords(List<PartitionQueue> partitions, DeadLetterGuard guard) {
         this.partitions = partitions;
         this.guard = guard;
     }

@@ -1,5 +1,8 @@
-package io.github.kafkatxn.processor.internal.core;
+package io.github.kafkatxn.processor.internal.rules;
 
+import io.github.kafkatxn.processor.internal.core.Task;
+import io.github.kafkatxn.processor.internal.core.Throttle;
+import io.github.kafkatxn.processor.internal.core.Times;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Iterator;

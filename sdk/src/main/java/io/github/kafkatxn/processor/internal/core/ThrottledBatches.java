@@ -5,7 +5,7 @@ package io.github.kafkatxn.processor.internal.core;
  * so a refused batch is repeated as it was. But some count records, and never accept a large batch. So repeated
  * refusals halve the batches, and successes let them grow again. A success says nothing about larger batches.
  */
-final class BatchSize {
+final class ThrottledBatches {
     private static final int REFUSALS_BEFORE_HALVING = 3;
 
     private int limit = Integer.MAX_VALUE;
