@@ -2,6 +2,8 @@ package io.github.kafkatxn.processor.internal.core;
 
 import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.internal.core.Suspects.Evidence;
+import io.github.kafkatxn.processor.internal.core.failure.Consequence;
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
 import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,5 +1,7 @@
 package io.github.kafkatxn.processor.internal.core;
 
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
+import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import org.jspecify.annotations.Nullable;
 
 /**

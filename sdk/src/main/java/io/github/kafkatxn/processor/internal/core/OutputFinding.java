@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.core;
 
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
 import java.util.List;
 
 /** What an operator must learn about the outputs of a failed transaction. */

@@ -10,6 +10,7 @@ import io.github.kafkatxn.processor.internal.core.CommitStep.CheckLimits;
 import io.github.kafkatxn.processor.internal.core.CommitStep.CountPartitions;
 import io.github.kafkatxn.processor.internal.core.CommitStep.ReportOutputs;
 import io.github.kafkatxn.processor.internal.core.CommitStep.Stop;
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
 import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.core;
 
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 

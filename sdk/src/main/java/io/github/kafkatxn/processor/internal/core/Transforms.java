@@ -1,6 +1,9 @@
 package io.github.kafkatxn.processor.internal.core;
 
 import io.github.kafkatxn.processor.StopReason;
+import io.github.kafkatxn.processor.internal.core.failure.Consequence;
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
+import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

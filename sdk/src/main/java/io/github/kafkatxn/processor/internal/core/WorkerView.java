@@ -1,5 +1,7 @@
 package io.github.kafkatxn.processor.internal.core;
 
+import io.github.kafkatxn.processor.internal.core.failure.Consequence;
+import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;

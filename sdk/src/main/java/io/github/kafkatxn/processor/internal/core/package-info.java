@@ -36,9 +36,9 @@
  *       {@code SurplusRecords}.
  *   <li>Scheduling: {@code Scheduler}, {@code Backlog}, {@code KeyLines}, {@code Task}, {@code Run},
  *       {@code Transforms}, {@code Throttle}, {@code Concurrency}, {@code ThrottledBatches}.
- *   <li>Failures: {@code Verdict}, {@code Consequence}, {@code Fate}, {@code History}, {@code RetryData},
- *       {@code RetryQueue}, {@code RetryDelays}, {@code Places}, {@code Outages}, {@code MissingTopicException},
- *       {@code DeadLetterGuard}, {@code FailureRun}, {@code Suspects}, {@code ReservedRecords}.
+ *   <li>Failures: {@code History}, {@code RetryData}, {@code RetryQueue}, {@code RetryDelays}, {@code Places},
+ *       {@code Outages}, {@code MissingTopicException}, {@code DeadLetterGuard}, {@code FailureRun}, {@code Suspects},
+ *       {@code ReservedRecords}.
  *   <li>Sending: {@code Turns}, {@code TurnState}, {@code SendStep}, {@code TransactionContents}, {@code Pace},
  *       {@code Packing}, {@code CommitInterval}, {@code QuotaEstimate}.
  *   <li>Commits: {@code CommitProtocol}, {@code CommitStep}, {@code CommitFact}, {@code CommitRules},

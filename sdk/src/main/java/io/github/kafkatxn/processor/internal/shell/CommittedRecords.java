@@ -1,7 +1,7 @@
 package io.github.kafkatxn.processor.internal.shell;
 
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
-import io.github.kafkatxn.processor.internal.core.Fate;
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
 import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 

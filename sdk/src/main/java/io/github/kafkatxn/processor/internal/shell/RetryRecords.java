@@ -4,7 +4,7 @@ import io.github.kafkatxn.deadletter.internal.LetterHeaders;
 import io.github.kafkatxn.deadletter.internal.Origin;
 import io.github.kafkatxn.deadletter.internal.Parsed;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
-import io.github.kafkatxn.processor.internal.core.Fate;
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
 import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
 import io.github.kafkatxn.processor.internal.rules.RetryOwnership;
 import io.github.kafkatxn.processor.internal.rules.RetryOwnership.Decision;

@@ -4,10 +4,10 @@ import static io.github.kafkatxn.processor.internal.core.DeadLetterGuard.FLOOD;
 
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
-import io.github.kafkatxn.processor.internal.core.Consequence;
-import io.github.kafkatxn.processor.internal.core.Fate;
 import io.github.kafkatxn.processor.internal.core.Result;
 import io.github.kafkatxn.processor.internal.core.Task;
+import io.github.kafkatxn.processor.internal.core.failure.Consequence;
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
 import io.github.kafkatxn.processor.internal.shell.DeadLetter;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;

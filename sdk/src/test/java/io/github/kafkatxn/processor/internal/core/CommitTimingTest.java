@@ -3,6 +3,7 @@ package io.github.kafkatxn.processor.internal.core;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.TransformOrder;
+import io.github.kafkatxn.processor.internal.core.failure.Consequence;
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
+import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import io.github.kafkatxn.processor.internal.rules.RateLimit;
 import java.time.Duration;
 import java.util.List;

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.TransformOrder;
 import io.github.kafkatxn.processor.WaitReason;
+import io.github.kafkatxn.processor.internal.core.failure.Consequence;
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
 import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
+import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

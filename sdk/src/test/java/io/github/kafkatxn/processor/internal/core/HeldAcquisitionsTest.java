@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor.internal.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import io.github.kafkatxn.processor.internal.rules.RateLimit;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.github.kafkatxn.processor.TransformOrder;
+import io.github.kafkatxn.processor.internal.core.failure.Consequence;
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
+import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

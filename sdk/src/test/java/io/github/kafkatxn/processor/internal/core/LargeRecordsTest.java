@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.github.kafkatxn.processor.TransformOrder;
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;

@@ -12,6 +12,7 @@ import io.github.kafkatxn.processor.internal.core.CommitStep.CheckLimits;
 import io.github.kafkatxn.processor.internal.core.CommitStep.CountPartitions;
 import io.github.kafkatxn.processor.internal.core.CommitStep.ReportOutputs;
 import io.github.kafkatxn.processor.internal.core.CommitStep.Stop;
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;

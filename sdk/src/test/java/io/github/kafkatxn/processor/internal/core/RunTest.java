@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor.internal.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import io.github.kafkatxn.processor.internal.shell.Clock;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
+import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,4 +1,4 @@
-package io.github.kafkatxn.processor.internal.core;
+package io.github.kafkatxn.processor.internal.core.failure;
 
 /** How a record leaves its partition. */
 public sealed interface Fate {

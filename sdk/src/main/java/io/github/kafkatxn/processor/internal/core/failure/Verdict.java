@@ -1,4 +1,4 @@
-package io.github.kafkatxn.processor.internal.core;
+package io.github.kafkatxn.processor.internal.core.failure;
 
 import io.github.kafkatxn.processor.StopReason;
 import java.time.Duration;
