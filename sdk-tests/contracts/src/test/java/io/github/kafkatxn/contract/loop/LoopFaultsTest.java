@@ -167,15 +167,17 @@ class LoopFaultsTest extends LoopFixture {
         copy(loop, 0, 3);
         reportOffset(cluster.faults().on(ApiKey.OFFSET_FETCH).clientId("reader"), 3);
 
+        cluster.requests().clear();
         hideCommit();
         copy(loop, 3, 6);
-        cluster.requests().clear();
         copy(loop, 6, 9);
 
         assertThat(outputs()).isEqualTo(values(0, 9));
-        assertThat(cluster.requests().on(ApiKey.TXN_OFFSET_COMMIT).await().number())
+        long commit = cluster.requests().on(ApiKey.END_TXN).await().number();
+        long read = cluster.requests().on(ApiKey.OFFSET_FETCH).await().number();
+        assertThat(cluster.requests().on(ApiKey.TXN_OFFSET_COMMIT).list())
                 .as("a write proves the coordinator before the read")
-                .isLessThan(cluster.requests().on(ApiKey.OFFSET_FETCH).await().number());
+                .anyMatch(write -> commit < write.number() && write.number() < read);
     }
 
     @Test
