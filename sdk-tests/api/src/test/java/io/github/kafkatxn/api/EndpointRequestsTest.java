@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.spring.ProcessorDefinition;
+import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import javax.management.ObjectName;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -99,6 +101,7 @@ class EndpointRequestsTest {
             assertRefused("kafkatxn/payments", "{'action':'pause','partition':0}", "field partition");
             assertRefused("kafkatxn/payments", "{'action':'stop'}", "pause, resume or restart");
             assertRefused("kafkatxn/payments", "{'action':'restart','topic':'orders'}", "must be pause or resume");
+            assertRefused("kafkatxn/payments", "{'action':'pause','topic':null}", "topic is null");
             assertRefused("kafkatxn/payments", "{}", "action");
             assertRefused("kafkatxn/other", "{'action':'pause'}", "other");
             assertRefused(LETTERS, "{'action':'discard','all':true,'dryRun':'yes'}", "dryRun=yes");
@@ -127,6 +130,23 @@ class EndpointRequestsTest {
 
             assertThat(ok(send("deadletters", "{}"))).hasSize(1);
             assertThat(kafka.records("orders")).hasSize(1);
+        }
+    }
+
+    @Test
+    @SuppressWarnings("try")
+    void theOperationOfJmxKeepsItsTwoParameters() throws Exception {
+        System.setProperty("spring.jmx.enabled", "true");
+        try (var application = start("endpoints.web.exposure.include=*", "endpoints.jmx.exposure.include=kafkatxn")) {
+            var bean = ManagementFactory.getPlatformMBeanServer()
+                    .getMBeanInfo(new ObjectName("org.springframework.boot:type=Endpoint,name=Kafkatxn"));
+
+            assertThat(bean.getOperations())
+                    .filteredOn(operation -> operation.getName().equals("control"))
+                    .singleElement()
+                    .satisfies(control -> assertThat(control.getSignature()).hasSize(2));
+        } finally {
+            System.clearProperty("spring.jmx.enabled");
         }
     }
 

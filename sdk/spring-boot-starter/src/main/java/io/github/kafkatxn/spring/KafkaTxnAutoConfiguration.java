@@ -16,6 +16,7 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
+import org.springframework.boot.actuate.autoconfigure.endpoint.expose.EndpointExposure;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -220,6 +221,12 @@ public final class KafkaTxnAutoConfiguration {
                 Processors processors, ProcessorsEndpointProperties properties, Environment environment) {
             return new ProcessorsEndpoint(
                     processors, ShowValues.decide(properties.showValues(), ProcessorsEndpoint.ID, environment));
+        }
+
+        @Bean
+        @ConditionalOnAvailableEndpoint(exposure = EndpointExposure.WEB)
+        ProcessorsWebExtension kafkaTxnWebExtension(ProcessorsEndpoint endpoint) {
+            return new ProcessorsWebExtension(endpoint);
         }
 
         @Bean

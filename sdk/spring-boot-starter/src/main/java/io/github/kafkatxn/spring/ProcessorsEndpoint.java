@@ -52,7 +52,11 @@ final class ProcessorsEndpoint {
     }
 
     @WriteOperation
-    public ProcessorStatus control(@Selector String name, String action, @Nullable String topic) {
+    public ProcessorStatus control(@Selector String name, String action) {
+        return control(name, action, null);
+    }
+
+    ProcessorStatus control(String name, String action, @Nullable String topic) {
         try {
             ManagedProcessor processor = processors.get(name);
             if (topic == null) {

@@ -45,6 +45,7 @@ record StrictRequests(EndpointId id, String route) implements OperationInvokerAd
         return context -> {
             try {
                 requireKnownFields(context, parameters);
+                refuseNullTopic(context);
                 return withIgnored(invoker.invoke(context), context, parameters);
             } catch (InvalidEndpointRequestException e) {
                 if (!context.canResolve(WebServerNamespace.class)) {
@@ -81,6 +82,17 @@ record StrictRequests(EndpointId id, String route) implements OperationInvokerAd
                         parameters.stream().noneMatch(each -> each.getName().equals(name)))
                 .sorted()
                 .toList();
+    }
+
+    /** A script with an unset variable would otherwise pause or resume the whole processor. */
+    private void refuseNullTopic(InvocationContext context) {
+        Map<String, Object> fields = context.getArguments();
+        if (id.equals(EndpointId.of(ProcessorsEndpoint.ID))
+                && fields.containsKey("topic")
+                && fields.get("topic") == null) {
+            String message = "the field topic is null, so nothing was changed. For the whole processor, omit the field";
+            throw new InvalidEndpointRequestException(message, message);
+        }
     }
 
     private void requireKnownFields(InvocationContext context, OperationParameters parameters) {
