@@ -40,6 +40,6 @@ class MicronautPaymentsTest {
     @WithKafka
     void aMissingTopicFailsTheStart(ReferenceCluster kafka) {
         assertThatThrownBy(() -> ApplicationContext.run(Map.of("kafka.bootstrap.servers", kafka.bootstrapServers())))
-                .hasStackTraceContaining("The topic orders does not exist");
+                .hasStackTraceContaining("The input topic orders does not exist");
     }
 }
