@@ -29,6 +29,7 @@ class OldestClientLinkageTest {
             "AcknowledgeType.RENEW",
             "ShareConsumer.acknowledge",
             "ShareConsumer.acquisitionLockTimeoutMs",
+            "ShareFetch.hasRenewals",
             "ShareInFlightBatch.<init>",
             "ShareInFlightBatch.setException",
             "org.apache.kafka.clients.consumer.internals.ShareInFlightBatchException",
