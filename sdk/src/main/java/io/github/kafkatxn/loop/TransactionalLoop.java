@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TransactionalLoop<K, V, O> implements AutoCloseable {
     /** How long a transaction takes further polls of a backlog. A commit for each poll is ten times slower. */
-    private static final Duration BACKLOG_TIME = Duration.ofMillis(100);
+    private static final Duration BACKLOG_TIME = Duration.ofMillis(250);
 
     private static final Duration LONGEST_TIMEOUT = Duration.ofDays(100 * 365);
     private static final IntervalFunction BACKOFF = IntervalFunction.ofExponentialRandomBackoff(10, 2, 0.2, 5_000);
@@ -121,7 +121,7 @@ public final class TransactionalLoop<K, V, O> implements AutoCloseable {
 
     /**
      * Polls, runs the code, and commits its outputs in one transaction. Without records, it begins no transaction. In
-     * the backlog of a consumer group, the transaction takes further polls for about 100 ms, and the code runs for
+     * the backlog of a consumer group, the transaction takes further polls for up to 250 ms, and the code runs for
      * each.
      *
      * <p>After a failure, the next call first waits, and then recovers. That wait doubles with each failure, up to 5 s.
