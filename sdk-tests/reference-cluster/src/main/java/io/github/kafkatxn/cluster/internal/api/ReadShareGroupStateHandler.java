@@ -19,8 +19,8 @@ import org.apache.kafka.common.protocol.Errors;
  *
  * <p><b>Versions</b>: 0.
  *
- * <p><b>Behaviour</b>: returns the stored state of a share partition, or the state of a new one if nothing is stored. A
- * leader epoch below the highest one seen gets FENCED_LEADER_EPOCH. Needs CLUSTER_ACTION on the cluster.
+ * <p><b>Behaviour</b>: returns the stored state of a share partition. One that is not initialised gets INVALID_REQUEST,
+ * and a leader epoch below the highest one seen FENCED_LEADER_EPOCH. Needs CLUSTER_ACTION on the cluster.
  *
  * <p><b>Left out</b>: nothing.
  */
@@ -61,6 +61,9 @@ final class ReadShareGroupStateHandler implements ApiHandler<ReadShareGroupState
     }
 
     private static PartitionResult read(PartitionData requested, SharePartitionKey key, ShareStateShard shard) {
+        if (!shard.isInitialised(key)) {
+            return refused(key.partition(), Errors.INVALID_REQUEST);
+        }
         Stored stored = shard.read(key, requested.leaderEpoch());
         return requested.leaderEpoch() < stored.leaderEpoch()
                 ? refused(key.partition(), Errors.FENCED_LEADER_EPOCH)

@@ -157,7 +157,7 @@ public final class SharePartitions {
             return;
         }
         if (stored == null) {
-            complete(key, error == Errors.FENCED_LEADER_EPOCH ? Errors.NOT_LEADER_OR_FOLLOWER : error, null);
+            complete(key, toClient(error), null);
             return;
         }
         ShareSettings shareSettings = new ShareSettings(key.group(), image, settings);
@@ -173,6 +173,14 @@ public final class SharePartitions {
         pending.markers.forEach(share::endTransaction);
         loaded.put(key, share);
         complete(key, Errors.NONE, share);
+    }
+
+    private static Errors toClient(Errors ofRead) {
+        return switch (ofRead) {
+            case FENCED_LEADER_EPOCH -> Errors.NOT_LEADER_OR_FOLLOWER;
+            case INVALID_REQUEST -> Errors.UNKNOWN_SERVER_ERROR;
+            default -> ofRead;
+        };
     }
 
     private void complete(SharePartitionKey key, Errors error, @Nullable SharePartition share) {

@@ -74,6 +74,16 @@ public final class ShareStateShard {
     }
 
     /**
+     * Returns whether a share partition has a state. Only then may its leader read or write it.
+     *
+     * @param key the share partition
+     * @return false before the group coordinator has initialised it, and after its deletion
+     */
+    public boolean isInitialised(SharePartitionKey key) {
+        return states.containsKey(key);
+    }
+
+    /**
      * The stored state of a share partition.
      *
      * @param stateEpoch the state epoch
