@@ -23,6 +23,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
+import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -137,7 +138,7 @@ class ShareLoopTest extends LoopFixture {
 
         recreateInput(1);
         produce(JOBS, 2 * JOBS);
-        runUntil(loop, work, () -> errors.stream().anyMatch(e -> e.action() == Action.ABORT_AND_RESET_POSITIONS));
+        runUntil(loop, work, () -> fetchingMembers() > 1);
         runUntil(loop, work, () -> outputs().size() >= 2 * JOBS);
 
         assertThat(outputs()).containsExactlyInAnyOrderElementsOf(values(0, 2 * JOBS));
@@ -281,6 +282,13 @@ class ShareLoopTest extends LoopFixture {
 
     private List<ShareRecord> records() {
         return cluster.shareRecords("g", new TopicPartition("in", 0));
+    }
+
+    private long fetchingMembers() {
+        return cluster.requests().on(ApiKey.SHARE_FETCH).list().stream()
+                .map(fetch -> ((ShareFetchRequestData) fetch.request()).memberId())
+                .distinct()
+                .count();
     }
 
     private static boolean isDone(ShareRecord job) {
