@@ -63,9 +63,8 @@ class ManyTopicsTest {
             List<String> names = IntStream.range(0, topics)
                     .mapToObj(number -> "orders-" + number)
                     .toList();
-            kafka.createTopics(Stream.concat(names.stream(), Stream.of("out"))
-                    .map(name -> name + ":1")
-                    .toArray(String[]::new));
+            // One call for all topics can exceed the cluster's time limit on a busy machine.
+            Stream.concat(names.stream(), Stream.of("out")).forEach(name -> kafka.createTopics(name + ":1"));
             AtomicInteger lagRounds = new AtomicInteger();
             var builder = builder(kafka, inputs, names).listener(new ProcessorListener() {
                 @Override
