@@ -1,7 +1,9 @@
 package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.client.LostPartitions;
 import io.github.kafkatxn.internal.client.Polls;
+import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
@@ -24,6 +26,7 @@ import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
@@ -84,6 +87,34 @@ final class GroupSource<K, V, P, Q> implements Source<K, V, LoopOutputs<P, Q>>, 
 
     @Override
     public List<ConsumerRecord<K, V>> poll(Duration timeout, int limit) {
+        return translatingFailures(() -> awaitRecords(timeout, limit));
+    }
+
+    @Override
+    public List<ConsumerRecord<K, V>> pollBacklog(Deadline deadline, int limit) {
+        return translatingFailures(() -> takeBacklog(deadline, limit));
+    }
+
+    /** Turns an exception of the consumer into a recoverable error if it only means that the input has changed. */
+    private List<ConsumerRecord<K, V>> translatingFailures(Supplier<List<ConsumerRecord<K, V>>> reading) {
+        try {
+            return reading.get();
+        } catch (InvalidOffsetException e) {
+            // The consumer can meet a recreated topic before the loop has seen its id.
+            topics.requireUnchanged(topics.topics());
+            throw e;
+        } catch (RuntimeException e) {
+            if (Causes.of(e).noneMatch(LostPartitions::isReportedBy)) {
+                throw e;
+            }
+            // A series of seeks may have ended half-way, so only a new consumer has the right positions.
+            mustReplace = true;
+            throw new TxnException(LoopErrors.abortable(
+                    Action.ABORT_AND_REPLAY, new KafkaException("the member has lost a partition", e)));
+        }
+    }
+
+    private List<ConsumerRecord<K, V>> awaitRecords(Duration timeout, int limit) {
         recover();
         Deadline deadline = Deadline.in(timeout);
         List<ConsumerRecord<K, V>> records;
@@ -132,8 +163,7 @@ final class GroupSource<K, V, P, Q> implements Source<K, V, LoopOutputs<P, Q>>, 
         }
     }
 
-    @Override
-    public List<ConsumerRecord<K, V>> pollBacklog(Deadline deadline, int limit) {
+    private List<ConsumerRecord<K, V>> takeBacklog(Deadline deadline, int limit) {
         List<ConsumerRecord<K, V>> records = List.of();
         try {
             // With less room, the consumer would have to fetch the rest of the poll again.

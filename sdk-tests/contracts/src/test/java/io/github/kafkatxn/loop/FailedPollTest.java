@@ -17,28 +17,39 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Kafka's classic consumer takes the records of a poll before it prepares its next fetches, which can throw. No broker
- * can time that, so this test builds the loop around a consumer that does it.
- */
+/** No broker can time these failures of a consumer, so this test builds the loop around a consumer that has them. */
 @WithKafka
 @Timeout(120)
 class FailedPollTest {
+    private static final TopicPartition LOST = new TopicPartition("in", 1);
+
     private final AtomicBoolean hasFailed = new AtomicBoolean();
 
-    @Test
-    void theRecordsThatAFailedPollHasTakenComeAgain(ReferenceCluster kafka) {
+    enum Failure {
+        /** The classic consumer takes the records of a poll before it prepares its next fetches, which can throw. */
+        NEXT_FETCH,
+
+        /** With the consumer protocol, a partition can be gone between any two calls. */
+        SEEK_IN_LOST_PARTITION,
+        POSITION_OF_LOST_PARTITION
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void theRecordsThatAFailedPollHasTakenComeAgain(Failure failure, ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1");
         kafka.produce("in", "k", "a");
         kafka.produce("in", "k", "b");
 
-        try (var loop = loop(kafka.bootstrapServers())) {
+        try (var loop = loop(kafka.bootstrapServers(), failure)) {
             eventually("the last output").until(() -> {
                 loop.transact(
                         Duration.ofMillis(50),
@@ -53,7 +64,7 @@ class FailedPollTest {
         assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("a", "b");
     }
 
-    private TransactionalLoop<String, String, LoopOutputs<String, String>> loop(String servers) {
+    private TransactionalLoop<String, String, LoopOutputs<String, String>> loop(String servers, Failure failure) {
         var settings = ProducerSettings.builder()
                 .bootstrapServers(servers)
                 .transactionalId("t")
@@ -65,17 +76,21 @@ class FailedPollTest {
                 chosen -> TransactionalProducer.create(chosen, StringSerializer::new, StringSerializer::new),
                 wakeup);
         ClusterAdmin admin = ClusterAdmin.open(Map.of("bootstrap.servers", servers));
-        var source = new GroupSource<>(input, () -> consumer(input), producer, admin, wakeup);
+        var source = new GroupSource<>(input, () -> consumer(input, failure), producer, admin, wakeup);
         return new TransactionalLoop<>(producer, source, admin, wakeup, new TransactionSize(Integer.MAX_VALUE));
     }
 
-    private Consumer<String, String> consumer(LoopConsumerSettings input) {
+    private Consumer<String, String> consumer(LoopConsumerSettings input, Failure failure) {
         return new KafkaConsumer<>(input.properties(), new StringDeserializer(), new StringDeserializer()) {
             @Override
             public ConsumerRecords<String, String> poll(Duration timeout) {
                 ConsumerRecords<String, String> records = super.poll(timeout);
                 if (!records.isEmpty() && !hasFailed.getAndSet(true)) {
-                    throw new TimeoutException("after the records were taken");
+                    switch (failure) {
+                        case NEXT_FETCH -> throw new TimeoutException("after the records were taken");
+                        case SEEK_IN_LOST_PARTITION -> seek(LOST, 0);
+                        case POSITION_OF_LOST_PARTITION -> position(LOST);
+                    }
                 }
                 return records;
             }

@@ -239,6 +239,25 @@ class LoopFaultsTest extends LoopFixture {
         assertThat(errors).anyMatch(error -> error.action() == Action.ABORT_AND_RESET_POSITIONS);
     }
 
+    /** The consumer finds no offset, or one that is out of range, before the loop has seen the new topic id. */
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "consumer"})
+    void anEmptyRecreatedInputDoesNotStopALoopWithoutAReset(String protocol) {
+        start();
+        commitOffset(0);
+        var loop = consume(builder(settings("t"))
+                .consumerProperty("auto.offset.reset", "none")
+                .consumerProperty("group.protocol", protocol));
+        copy(loop, 0, 3);
+        cluster.awaitLagZero("g", "in");
+
+        recreateInput(1);
+        runUntil(loop, COPY, () -> errors.stream().anyMatch(e -> e.action() == Action.ABORT_AND_RESET_POSITIONS));
+        copy(loop, 3, 5);
+
+        assertThat(outputs()).isEqualTo(values(0, 5));
+    }
+
     @Test
     void aRecreatedInputContinuesAtTheOffsetOfTheGroupForTheNewTopic() {
         start();

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.internal.client.LostPartitions;
 import io.github.kafkatxn.internal.failure.FencingCounter;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
@@ -53,9 +54,6 @@ public final class GroupInput implements Input {
 
     /** Applies while the lane waits for start offsets. */
     private static final Duration SHORT_POLL = Duration.ofMillis(10);
-
-    /** The beginning of the message if a call of the consumer names a partition that it has lost. */
-    private static final String NOT_ASSIGNED = "No current assignment for partition";
 
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
@@ -169,9 +167,8 @@ public final class GroupInput implements Input {
         }
     }
 
-    /** The consumer removes lost partitions in the background, at any time between two calls of this thread. */
     private void requireLostPartition(IllegalStateException e) {
-        if (!String.valueOf(e.getMessage()).startsWith(NOT_ASSIGNED)) {
+        if (!LostPartitions.isReportedBy(e)) {
             throw e;
         }
         LOG.debug("{}: the next poll will report a lost partition", lane, e);
