@@ -239,6 +239,21 @@ class LoopFaultsTest extends LoopFixture {
         assertThat(errors).anyMatch(error -> error.action() == Action.ABORT_AND_RESET_POSITIONS);
     }
 
+    @Test
+    void aMissingOffsetStopsALoopWithoutAReset() {
+        start();
+        produce(0, 3);
+
+        runUntil(
+                consume(builder(settings("t")).consumerProperty("auto.offset.reset", "none")),
+                COPY,
+                () -> !errors.isEmpty());
+
+        assertThat(errors.get(0).action()).isEqualTo(Action.STOP);
+        assertThat(errors.get(0).message()).contains("in-0", "auto.offset.reset");
+        assertThat(outputs()).isEmpty();
+    }
+
     /** The consumer finds no offset, or one that is out of range, before the loop has seen the new topic id. */
     @ParameterizedTest
     @ValueSource(strings = {"classic", "consumer"})
