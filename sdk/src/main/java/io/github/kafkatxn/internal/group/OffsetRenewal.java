@@ -1,0 +1,65 @@
+package io.github.kafkatxn.internal.group;
+
+import java.time.Duration;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a member commits the offset of a quiet partition again, and which offset that is. Kafka can expire an
+ * offset by the time of its last commit, and the group would then read the whole partition again.
+ *
+ * <p>An instance belongs to one assignment of one partition with one topic id. The caller leaves out a partition that
+ * is in a transaction, in doubt, being reset or denied. A repeated offset never proves a commit, because the group had
+ * it before. All times are nanoseconds of one clock. Not thread-safe.
+ */
+public final class OffsetRenewal {
+    /**
+     * The times of the renewals.
+     *
+     * @param afterAssignment is short, because the member does not know the age of the offset
+     * @param afterCommit is far below {@code offsets.retention.minutes}
+     */
+    public record Schedule(Duration afterAssignment, Duration afterCommit) {
+        public static final Schedule DEFAULT = new Schedule(Duration.ofMinutes(1), Duration.ofHours(1));
+    }
+
+    private final Schedule schedule;
+    private long dueAt;
+    private @Nullable OffsetAndMetadata offset;
+
+    public OffsetRenewal(Schedule schedule, long assignedAt) {
+        this.schedule = schedule;
+        this.dueAt = assignedAt + schedule.afterAssignment.toNanos();
+    }
+
+    /** The member has committed this offset, for the first time or again. */
+    public void committed(OffsetAndMetadata committed, long now) {
+        offset = committed;
+        dueAt = now + schedule.afterCommit.toNanos();
+    }
+
+    /** The group has this stable offset. The member's own commit has priority, because the answer may be older. */
+    public void readStable(OffsetAndMetadata stable) {
+        if (offset == null) {
+            offset = stable;
+        }
+    }
+
+    /** The member could not read or repeat the offset. It tries again as soon as after an assignment. */
+    public void postpone(long now) {
+        dueAt = now + schedule.afterAssignment.toNanos();
+    }
+
+    public long dueAt() {
+        return dueAt;
+    }
+
+    public boolean isDue(long now) {
+        return now - dueAt >= 0;
+    }
+
+    /** {@return the offset to repeat, with its metadata; null if the member must first read the stable offset} */
+    public @Nullable OffsetAndMetadata offset() {
+        return offset;
+    }
+}
