@@ -33,6 +33,9 @@ import org.apache.kafka.common.record.internal.RecordBatch;
  * <p>Each method reads a consistent state from the leader of the partition, or from the coordinator. It throws an
  * {@link IllegalStateException} if that node is stopped, or if the node does not respond within 10 seconds, for example
  * because it is paused. Thread-safe.
+ *
+ * <p>A commit or abort returns before its markers are written. {@link #offsets} waits for them, like
+ * {@link ReferenceCluster#records}. The other methods do not, so that a test can watch each step of a transaction.
  */
 public final class ClusterState {
 
@@ -43,10 +46,12 @@ public final class ClusterState {
 
     private final ReferenceCluster cluster;
     private final Leaders leaders;
+    private final PendingMarkers pendingMarkers;
 
-    ClusterState(ReferenceCluster cluster, Leaders leaders) {
+    ClusterState(ReferenceCluster cluster, Leaders leaders, PendingMarkers pendingMarkers) {
         this.cluster = cluster;
         this.leaders = leaders;
+        this.pendingMarkers = pendingMarkers;
     }
 
     /**
@@ -263,17 +268,6 @@ public final class ClusterState {
                 .toList();
     }
 
-    /** {@return the transactional ids whose commit markers are on their way} */
-    List<String> committingTransactions() {
-        return internalPartitions(InternalTopics.TRANSACTIONS)
-                .flatMap(partition ->
-                        leaders.inspect(partition, node -> node.transactions().all()).stream())
-                .map(ClusterState::transaction)
-                .filter(transaction -> transaction.state() == TransactionState.PREPARE_COMMIT)
-                .map(Transaction::transactionalId)
-                .toList();
-    }
-
     private Stream<TopicPartition> internalPartitions(String topic) {
         return cluster.image().topic(topic).stream()
                 .flatMap(info -> info.partitions().stream())
@@ -361,13 +355,22 @@ public final class ClusterState {
     }
 
     /**
-     * Reads the committed offsets of a group.
+     * Reads the committed offsets of a group. A commit returns before its offsets are visible, so this method first
+     * waits up to 2 seconds for the markers that are on their way to the group coordinator.
      *
      * @param group the group id
      * @return the offsets by partition
      */
     public Map<TopicPartition, Offset> offsets(String group) {
-        return isMissing(InternalTopics.OFFSETS) ? Map.of() : inGroup(group, shard -> offsets(shard.committed(group)));
+        if (isMissing(InternalTopics.OFFSETS)) {
+            return Map.of();
+        }
+        pendingMarkers.awaitIn(cluster.groupPartition(group));
+        return visibleOffsets(group);
+    }
+
+    Map<TopicPartition, Offset> visibleOffsets(String group) {
+        return inGroup(group, shard -> offsets(shard.committed(group)));
     }
 
     /**

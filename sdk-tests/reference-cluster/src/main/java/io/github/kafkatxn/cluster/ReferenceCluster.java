@@ -16,6 +16,7 @@ import io.github.kafkatxn.cluster.internal.net.Node;
 import io.github.kafkatxn.cluster.internal.node.ClusterClock;
 import io.github.kafkatxn.cluster.internal.share.SharePartition;
 import io.github.kafkatxn.cluster.internal.share.SharePartitionKey;
+import io.github.kafkatxn.cluster.internal.txn.TransactionMetadata;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -65,8 +66,9 @@ public final class ReferenceCluster implements AutoCloseable {
                 new Node.Shared(controller, logs, clock, nodeSettings, settings.address(), faults, faults::steps);
         this.nodes = new RunningNodes(
                 settings.nodes(), settings.address().advertisedHost(), id -> new Node(id, shared, settings.caps(id)));
-        this.state = new ClusterState(this, this::inspectLeader);
-        this.topicRecords = new TopicRecords(controller, this::inspectLeader, state, nodeSettings);
+        PendingMarkers markers = new PendingMarkers(this::transactions);
+        this.state = new ClusterState(this, this::inspectLeader, markers);
+        this.topicRecords = new TopicRecords(controller, this::inspectLeader, state, nodeSettings, markers);
     }
 
     /** {@return a running cluster with one node and default settings} */
@@ -334,7 +336,7 @@ public final class ReferenceCluster implements AutoCloseable {
 
     /**
      * Reads all records of a topic that a {@code read_committed} consumer can read. A commit returns before its records
-     * are visible, so this method first waits up to 2 seconds for the markers of committed transactions.
+     * are visible, so this method first waits up to 2 seconds for the markers of ended transactions.
      *
      * @param topic an existing topic
      * @return the records, ordered by partition and offset
@@ -447,6 +449,16 @@ public final class ReferenceCluster implements AutoCloseable {
 
     ClusterImage image() {
         return controller.call(Controller::image);
+    }
+
+    /** Leaves out the paused coordinators, which send no markers. */
+    private synchronized List<TransactionMetadata> transactions() {
+        return nodes.all()
+                .filter(node -> !node.isPaused())
+                .flatMap(node -> node
+                        .inspect(context -> List.copyOf(context.transactions().all()))
+                        .stream())
+                .toList();
     }
 
     private synchronized void inspectAll() {

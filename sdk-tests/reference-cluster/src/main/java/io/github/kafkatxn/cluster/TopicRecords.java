@@ -14,12 +14,10 @@ import io.github.kafkatxn.cluster.internal.share.SharePartition;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -40,17 +38,19 @@ import org.jspecify.annotations.Nullable;
 final class TopicRecords {
     private static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
-    /** Short, because a test may hold the markers back. */
-    private static final Duration MARKER_WAIT = Duration.ofSeconds(2);
-
-    private static final int POLL_MILLIS = 5;
-
     private final ControllerThread controller;
     private final ClusterState.Leaders leaders;
     private final ClusterState state;
     private final NodeSettings settings;
+    private final PendingMarkers markers;
 
-    TopicRecords(ControllerThread controller, ClusterState.Leaders leaders, ClusterState state, NodeSettings settings) {
+    TopicRecords(
+            ControllerThread controller,
+            ClusterState.Leaders leaders,
+            ClusterState state,
+            NodeSettings settings,
+            PendingMarkers markers) {
+        this.markers = markers;
         this.settings = settings;
         this.controller = controller;
         this.leaders = leaders;
@@ -125,8 +125,8 @@ final class TopicRecords {
         }
     }
 
-    synchronized List<TopicRecord> committed(String topic) {
-        awaitMarkers(System.nanoTime(), MARKER_WAIT);
+    List<TopicRecord> committed(String topic) {
+        markers.awaitAll();
         List<TopicRecord> records = new ArrayList<>();
         for (int partition = 0; partition < require(topic).partitions().size(); partition++) {
             records.addAll(committed(new TopicPartition(topic, partition), 0, Integer.MAX_VALUE));
@@ -165,7 +165,7 @@ final class TopicRecords {
                 });
     }
 
-    synchronized void awaitLagZero(String group, Set<String> topics) {
+    void awaitLagZero(String group, Set<String> topics) {
         topics.forEach(this::require);
         long start = System.nanoTime();
         Map<TopicPartition, Long> positions = positions(group, topics);
@@ -186,7 +186,7 @@ final class TopicRecords {
                                         + lag(positions, Integer.MAX_VALUE)
                                         + ". If a processor has stopped or waits, its log says why");
             }
-            pause();
+            markers.pause();
             positions = positions(group, topics);
         }
     }
@@ -199,25 +199,8 @@ final class TopicRecords {
         if (positions.isEmpty() || lag(positions, 1).containsValue(1)) {
             return false;
         }
-        awaitMarkers(start, MAX_WAIT);
+        markers.awaitAll(MAX_WAIT.minusNanos(System.nanoTime() - start));
         return !lag(positions, 1).containsValue(1);
-    }
-
-    private void awaitMarkers(long start, Duration limit) {
-        Set<String> committing = new HashSet<>(state.committingTransactions());
-        while (!committing.isEmpty() && System.nanoTime() - start < limit.toNanos()) {
-            pause();
-            committing.retainAll(state.committingTransactions());
-        }
-    }
-
-    private void pause() {
-        try {
-            TimeUnit.MILLISECONDS.timedWait(this, POLL_MILLIS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while waiting for the cluster", e);
-        }
     }
 
     /**
@@ -243,7 +226,7 @@ final class TopicRecords {
         if (image.topic(InternalTopics.OFFSETS).isEmpty()) {
             return positions;
         }
-        Map<TopicPartition, ClusterState.Offset> offsets = state.offsets(group);
+        Map<TopicPartition, ClusterState.Offset> offsets = state.visibleOffsets(group);
         // In one step, because a classic group seems to read all topics while its first member joins.
         List<TopicInfo> topics = state.inGroup(
                 group,

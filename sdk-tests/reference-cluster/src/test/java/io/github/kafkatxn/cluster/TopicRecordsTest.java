@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
@@ -203,6 +204,61 @@ class TopicRecordsTest {
         await().atMost(Duration.ofSeconds(60)).until(() -> call.isDone() || isIn(caller, "awaitMarkers"));
         marker.release();
         await().atMost(Duration.ofSeconds(60)).until(() -> !isIn(caller, "awaitMarkers"));
+    }
+
+    @Test
+    @SuppressWarnings("removal") // A group without a consumer.
+    void offsetsWaitsForTheMarkerOfACommit(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("in");
+        TopicPartition in = new TopicPartition("in", 0);
+        FaultRule marker = kafka.faults().on(ApiKey.WRITE_TXN_MARKERS).hold();
+        try (var producer = producer(kafka, Map.of("transactional.id", "t"))) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.sendOffsetsToTransaction(Map.of(in, new OffsetAndMetadata(1)), new ConsumerGroupMetadata("g"));
+            producer.commitTransaction();
+        }
+
+        assertThat(releaseDuring(marker, () -> kafka.state().offsets("g"))).containsOnlyKeys(in);
+    }
+
+    @Test
+    void offsetsDoesNotNeedTheOtherNodes(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("a");
+        kafka.produce("a", null, "first");
+        commitAll(kafka, "a", 1);
+
+        kafka.pauseNode(1 - kafka.leader(kafka.groupPartition("g")));
+
+        assertThat(kafka.state().offsets("g")).containsOnlyKeys(new TopicPartition("a", 0));
+    }
+
+    @Test
+    void recordsWaitsForTheMarkerOfAnAbortThatHidesLaterRecords(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("a");
+        FaultRule marker = kafka.faults().on(ApiKey.WRITE_TXN_MARKERS).hold();
+        try (var producer = producer(kafka, Map.of("transactional.id", "t"))) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>("a", "aborted")).get();
+            producer.abortTransaction();
+        }
+        kafka.produce("a", null, "later");
+
+        assertThat(releaseDuring(marker, () -> kafka.records("a")))
+                .extracting(TopicRecord::value)
+                .containsExactly("later");
+    }
+
+    /** Releases a marker when the call waits or has returned. */
+    private static <T> T releaseDuring(FaultRule marker, Callable<T> call) throws Exception {
+        marker.awaitHit();
+        FutureTask<T> result = new FutureTask<>(call);
+        Thread caller = new Thread(result);
+        caller.start();
+        await().atMost(Duration.ofSeconds(60)).until(() -> result.isDone() || isIn(caller, "awaitMarkers"));
+        marker.release();
+        return result.get();
     }
 
     @Test

@@ -7,13 +7,19 @@ import io.github.kafkatxn.processor.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TransactionListing;
+import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -80,6 +86,7 @@ final class ShopFixture implements AutoCloseable {
 
     /** {@return all committed values} */
     List<String> values(Topic<?, ?> topic) {
+        awaitMarkers();
         TopicPartition partition = new TopicPartition(topic.name(), 0);
         consumer.assign(List.of(partition));
         consumer.seek(partition, 0);
@@ -90,6 +97,25 @@ final class ShopFixture implements AutoCloseable {
             consumer.poll(Duration.ofMillis(20)).forEach(record -> values.add(record.value()));
         }
         return values;
+    }
+
+    /** A commit returns before its records are visible. */
+    private void awaitMarkers() {
+        Set<String> pending = endedTransactions();
+        if (!pending.isEmpty()) {
+            eventually().until(() -> {
+                pending.retainAll(endedTransactions());
+                return pending.isEmpty();
+            });
+        }
+    }
+
+    private Set<String> endedTransactions() {
+        var ended = new ListTransactionsOptions()
+                .filterStates(Set.of(TransactionState.PREPARE_COMMIT, TransactionState.PREPARE_ABORT));
+        return admin.listTransactions(ended).all().toCompletionStage().toCompletableFuture().join().stream()
+                .map(TransactionListing::transactionalId)
+                .collect(Collectors.toCollection(HashSet::new));
     }
 
     void awaitValues(Topic<?, ?> topic, String... expected) {

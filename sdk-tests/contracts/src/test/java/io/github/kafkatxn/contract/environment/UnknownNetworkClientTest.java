@@ -8,6 +8,7 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.contract.support.ClusterProbe;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Topic;
@@ -17,7 +18,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -52,11 +52,7 @@ class UnknownNetworkClientTest {
                     .orElseThrow();
             transaction.commit().orElseThrow();
 
-            var stable = new ListConsumerGroupOffsetsOptions().requireStable(true);
-            assertThat(admin.listConsumerGroupOffsets("group", stable)
-                            .partitionsToOffsetAndMetadata()
-                            .get())
-                    .isEqualTo(offsets);
+            assertThat(ClusterProbe.committedOffsets(admin, "group")).isEqualTo(offsets);
         }
     }
 

@@ -11,9 +11,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -21,8 +23,10 @@ import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -156,22 +160,33 @@ public final class ClusterProbe implements AutoCloseable {
         return records;
     }
 
+    /** {@return the offset after the transactions that have ended} Does not wait for an open transaction. */
     public OptionalLong committedOffset(String group, TopicPartition partition) {
-        Map<TopicPartition, OffsetAndMetadata> offsets =
-                get(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
+        Map<TopicPartition, OffsetAndMetadata> offsets = stableOffsets(group, partition);
+        if (!offsets.containsKey(partition)) {
+            offsets = committedOffsets(admin, group);
+        }
         OffsetAndMetadata offset = offsets.get(partition);
         return offset == null ? OptionalLong.empty() : OptionalLong.of(offset.offset());
     }
 
-    /** Waits until no transaction contains an offset of the partition, and returns the committed offset or 0. */
-    public long stableOffset(String group, TopicPartition partition) {
+    /** {@return the offsets of a group after the transactions that have ended} */
+    public static Map<TopicPartition, OffsetAndMetadata> committedOffsets(Admin admin, String group) {
+        awaitMarkers(admin);
+        return get(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
+    }
+
+    /** {@return an empty map if a transaction contains an offset of the partition} */
+    private Map<TopicPartition, OffsetAndMetadata> stableOffsets(String group, TopicPartition partition) {
         var request = Map.of(group, new ListConsumerGroupOffsetsSpec().topicPartitions(List.of(partition)));
         var stable = new ListConsumerGroupOffsetsOptions().requireStable(true);
+        return get(admin.listConsumerGroupOffsets(request, stable).partitionsToOffsetAndMetadata(group));
+    }
+
+    /** Waits until no transaction contains an offset of the partition, and returns the committed offset or 0. */
+    public long stableOffset(String group, TopicPartition partition) {
         OffsetAndMetadata offset = eventually("a stable offset of " + partition)
-                .until(
-                        () -> get(
-                                admin.listConsumerGroupOffsets(request, stable).partitionsToOffsetAndMetadata(group)),
-                        offsets -> offsets.containsKey(partition))
+                .until(() -> stableOffsets(group, partition), offsets -> offsets.containsKey(partition))
                 .get(partition);
         return offset == null ? 0 : offset.offset();
     }
@@ -187,6 +202,19 @@ public final class ClusterProbe implements AutoCloseable {
                                         .description(transactionalId))
                                 .state(),
                         state -> state != TransactionState.PREPARE_COMMIT && state != TransactionState.PREPARE_ABORT);
+    }
+
+    /** Waits for the markers of all transactions that have ended. A commit returns before its effects are visible. */
+    public static void awaitMarkers(Admin admin) {
+        endedTransactions(admin).forEach(transactionalId -> awaitMarkers(admin, transactionalId));
+    }
+
+    private static Set<String> endedTransactions(Admin admin) {
+        var ended = new ListTransactionsOptions()
+                .filterStates(Set.of(TransactionState.PREPARE_COMMIT, TransactionState.PREPARE_ABORT));
+        return get(admin.listTransactions(ended).all()).stream()
+                .map(TransactionListing::transactionalId)
+                .collect(Collectors.toSet());
     }
 
     /** Waits until a group has committed this offset. The coordinator does that after the end of the transaction. */
@@ -217,8 +245,7 @@ public final class ClusterProbe implements AutoCloseable {
 
     /** {@return the difference between the last stable offsets of a topic and the committed offsets of a group} */
     public long lag(String group, String topic) {
-        Map<TopicPartition, OffsetAndMetadata> offsets =
-                get(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
+        Map<TopicPartition, OffsetAndMetadata> offsets = committedOffsets(admin, group);
         long lag = 0;
         for (Map.Entry<TopicPartition, Long> end :
                 ends(partitions(topic), IsolationLevel.READ_COMMITTED).entrySet()) {

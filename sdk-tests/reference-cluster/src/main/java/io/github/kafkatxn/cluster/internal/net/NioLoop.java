@@ -95,7 +95,7 @@ final class NioLoop implements EventLoop, AutoCloseable {
 
     /** Blocks the thread until {@link #resume()}. Returns when the thread is blocked. */
     void pause() {
-        if (pause.getCount() > 0) {
+        if (isPaused()) {
             return;
         }
         CountDownLatch resumed = new CountDownLatch(1);
@@ -106,6 +106,10 @@ final class NioLoop implements EventLoop, AutoCloseable {
             await(resumed, Long.MAX_VALUE);
         });
         await(paused, LIMIT_MS);
+    }
+
+    boolean isPaused() {
+        return pause.getCount() > 0;
     }
 
     /** Lets a paused thread continue. Does nothing if the thread is not paused. */
@@ -142,7 +146,7 @@ final class NioLoop implements EventLoop, AutoCloseable {
         if (closing || isCurrent() || !thread.isAlive()) {
             return;
         }
-        if (pause.getCount() > 0) {
+        if (isPaused()) {
             execute(clusterTimers::runDue);
             return;
         }

@@ -192,6 +192,11 @@ public final class Node {
         loop.pause();
     }
 
+    /** {@return whether the node is paused} */
+    public boolean isPaused() {
+        return loop.isPaused();
+    }
+
     /** Resumes a paused node. */
     public void resume() {
         loop.resume();
