@@ -40,6 +40,23 @@ public final class InputView extends CoreView {
         queue.idlePosition = offset;
     }
 
+    /** Adds the admitted records of a poll. Rewinds and holds the partitions whose other records must come again. */
+    public void admit(Admission admission, long now) {
+        for (Admission.Part part : admission.parts) {
+            PartitionQueue queue = part.polled().queue();
+            OffsetAndMetadata rewindTo = part.admitted().rewindTo();
+            if (rewindTo != null) {
+                queue.state.rewind(rewindTo);
+                queue.state.atRecord = part.admitted().hold();
+            }
+            polled(
+                    queue,
+                    part.admitted().records(),
+                    rewindTo != null ? rewindTo : part.polled().next(),
+                    now);
+        }
+    }
+
     /** Adds the records of a poll, after which the consumer has this position. */
     public void polled(
             PartitionQueue queue, List<BufferedRecord> records, @Nullable OffsetAndMetadata position, long now) {

@@ -73,9 +73,11 @@ public final class Reading {
         queue.state.search();
     }
 
-    /** The lane has discarded the polled records from this position on. */
-    public void rewind(PartitionQueue queue, OffsetAndMetadata position) {
-        queue.state.rewind(position);
+    /** Begins the admission of a poll that has just returned. */
+    public Admission admission(long now) {
+        Map<PartitionQueue, Long> released = where(state -> state.releasedOffset >= 0)
+                .collect(Collectors.toMap(queue -> queue, queue -> queue.state.releasedOffset));
+        return new Admission(withoutPosition(), released, now);
     }
 
     /** {@return the seeks that the consumer must make} A partition stays unreadable until it is {@link #rewound}. */
@@ -92,11 +94,6 @@ public final class Reading {
 
     public void rewound(PartitionQueue queue) {
         queue.state.rewound();
-    }
-
-    /** Holds a partition at the record to which the lane rewinds it. */
-    public void holdAtRecord(PartitionQueue queue, Hold hold) {
-        queue.state.atRecord = hold;
     }
 
     /** The lane may read the record again at which it has held the partition. */
@@ -119,11 +116,6 @@ public final class Reading {
         state.releasedOffset = offset;
         state.released = null;
         return true;
-    }
-
-    /** {@return whether this misplaced record must reach the core, which makes a dead letter of it} */
-    public boolean isReleased(PartitionQueue queue, long offset) {
-        return queue.state.releasedOffset == offset;
     }
 
     /** A released record is the first one of its poll, because the partition was rewound to it. */

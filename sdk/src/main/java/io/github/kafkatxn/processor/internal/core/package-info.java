@@ -8,8 +8,9 @@
  *
  * <ol>
  *   <li>{@code reading} decides whether the lane may fetch from a partition, and {@code ReadState} has its stages.
- *   <li>{@code polled} adds the record to its {@code PartitionQueue}. {@code MemoryBudget} decides whether the lane
- *       fetches more. A share group uses {@code acquired} instead, and {@code AcquisitionSize} decides how many.
+ *   <li>{@code admit} adds the record to its {@code PartitionQueue}, if its {@code Admission} has taken it.
+ *       {@code MemoryBudget} decides whether the lane fetches more. A share group uses {@code acquired} instead, and
+ *       {@code AcquisitionSize} decides how many.
  *   <li>{@code nextTask} gives it to a worker. {@code Scheduler} chooses the partition, and {@code Backlog} the record.
  *       A single worker then continues with the next records in a {@code Run}, until any other event ends that.
  *   <li>{@code transformed} stores its outputs. After an exception, {@code failed} applies the {@code Verdict} of
@@ -32,8 +33,8 @@
  *       {@code WorkerView}, {@code ProducerView}, {@code StatusView}, {@code Blocker}, {@code State}, {@code Times}.
  *   <li>Records: {@code BufferedRecord}, {@code RecordState}, {@code Result}, {@code PartitionQueue},
  *       {@code PartitionRules}, {@code Ownership}, {@code MemoryBudget}.
- *   <li>Reading: {@code Reading}, {@code ReadState}, {@code Hold}, {@code AcquisitionSize}, {@code AcquisitionRoom},
- *       {@code SurplusRecords}.
+ *   <li>Reading: {@code Reading}, {@code ReadState}, {@code Hold}, {@code Admission}, {@code Ruling},
+ *       {@code AcquisitionSize}, {@code AcquisitionRoom}, {@code SurplusRecords}.
  *   <li>Scheduling: {@code Scheduler}, {@code Backlog}, {@code KeyLines}, {@code Task}, {@code Run},
  *       {@code Transforms}, {@code Throttle}, {@code Concurrency}, {@code ThrottledBatches}.
  *   <li>Failures: {@code History}, {@code RetryData}, {@code RetryQueue}, {@code RetryDelays}, {@code Places},

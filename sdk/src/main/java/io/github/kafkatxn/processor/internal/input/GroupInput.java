@@ -1,15 +1,17 @@
 package io.github.kafkatxn.processor.internal.input;
 
 import io.github.kafkatxn.internal.client.LostPartitions;
+import io.github.kafkatxn.internal.client.Polls;
 import io.github.kafkatxn.internal.failure.FencingCounter;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
 import io.github.kafkatxn.processor.internal.cluster.FormerGroupQueries;
 import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
-import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.Admission;
 import io.github.kafkatxn.processor.internal.core.InputView;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
+import io.github.kafkatxn.processor.internal.core.Ruling;
 import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.processor.internal.settings.RetrySteps;
 import io.github.kafkatxn.processor.internal.shell.InputCommits;
@@ -21,7 +23,6 @@ import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -43,7 +44,6 @@ import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnreleasedInstanceIdException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.utils.Utils;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Polls as a member of a consumer group, and replaces a consumer that has failed. */
@@ -103,7 +103,7 @@ public final class GroupInput implements Input {
         this.assignment = new GroupAssignment(lane, shared, cluster, detector, member, idlePositions, workers);
         FirstStarts firstStarts = new FirstStarts(lane.settings, cluster);
         this.positions = new GroupPositions(lane, shared, cluster, detector, member, assignment, firstStarts);
-        this.matches = new MatchedRecords(lane, shared);
+        this.matches = new MatchedRecords(lane);
         this.denied = new DeniedTopics(lane, shared, cluster);
         this.holds = new HoldReports(lane);
         this.retries = new RetryPartitions(
@@ -203,33 +203,30 @@ public final class GroupInput implements Input {
         Map<TopicPartition, OffsetAndMetadata> next = polled.nextOffsets();
         Set<TopicPartition> partitions = new LinkedHashSet<>(polled.partitions());
         partitions.addAll(next.keySet());
-        Set<PartitionQueue> withoutPosition = shared.ask(core -> core.reading().withoutPosition());
+        if (partitions.isEmpty()) {
+            return;
+        }
+        Admission admission = shared.ask(core -> core.reading().admission(lane.now()));
         for (TopicPartition partition : partitions) {
             PartitionQueue queue = assignment.queues.get(partition);
-            // The poll that assigns a partition can return records before the lane has paused it. Without the topic id
-            // their offsets may belong to a deleted topic, so the lane reads them again.
-            if (queue != null && !withoutPosition.contains(queue)) {
-                add(queue, polled.records(partition), next.get(partition));
+            if (queue != null) {
+                List<ConsumerRecord<byte[], byte[]>> records = Polls.records(polled.records(partition));
+                add(admission, new Admission.Polled(queue, records, limit.complete(records), next.get(partition)));
             }
         }
+        shared.tell(core -> core.admit(admission, lane.now()));
     }
 
-    private void add(
-            PartitionQueue queue, List<ConsumerRecord<byte[], byte[]>> polled, @Nullable OffsetAndMetadata next) {
-        RetrySteps.Step step = lane.settings.retrySteps.source(queue.partition.topic());
-        List<ConsumerRecord<byte[], byte[]>> complete = limit.complete(polled);
-        List<BufferedRecord> records = new ArrayList<>(complete.size());
-        int read;
+    private void add(Admission admission, Admission.Polled polled) {
+        String topic = polled.queue().partition.topic();
+        RetrySteps.Step step = lane.settings.retrySteps.source(topic);
         if (step != null) {
-            read = retries.admit(queue, step, complete, records);
-        } else if (lane.settings.inputs.isMatched(queue.partition.topic())) {
-            read = matches.admit(queue, complete, records);
+            retries.add(admission, polled, step);
+        } else if (lane.settings.inputs.isMatched(topic)) {
+            matches.add(admission, polled);
         } else {
-            read = complete.size();
-            complete.forEach(record -> records.add(new BufferedRecord(queue, record)));
+            admission.add(polled, record -> Ruling.INPUT);
         }
-        OffsetAndMetadata position = read < polled.size() ? positions.rewind(queue, polled.get(read)) : next;
-        shared.tell(core -> core.polled(queue, records, position, lane.now()));
     }
 
     /**

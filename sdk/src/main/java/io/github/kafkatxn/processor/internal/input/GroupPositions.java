@@ -15,7 +15,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.LogTruncationException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -71,13 +70,6 @@ final class GroupPositions {
         restartRecreatedTopics();
         startOffsets.poll(this::seekToStartOffset);
         return startOffsets.isSearching();
-    }
-
-    /** Makes the consumer return this record again. Returns the new position. */
-    OffsetAndMetadata rewind(PartitionQueue queue, ConsumerRecord<?, ?> record) {
-        OffsetAndMetadata position = new OffsetAndMetadata(record.offset(), record.leaderEpoch(), "");
-        shared.tell(core -> core.reading().rewind(queue, position));
-        return position;
     }
 
     /** A partition stays unreadable until its seek has succeeded. Otherwise the lane would skip records. */

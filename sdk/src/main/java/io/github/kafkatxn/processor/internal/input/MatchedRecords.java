@@ -1,17 +1,15 @@
 package io.github.kafkatxn.processor.internal.input;
 
-import io.github.kafkatxn.processor.WaitReason;
-import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import io.github.kafkatxn.processor.internal.core.Admission;
 import io.github.kafkatxn.processor.internal.core.Hold;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
-import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
+import io.github.kafkatxn.processor.internal.core.Ruling;
 import io.github.kafkatxn.processor.internal.rules.RetryOwnership;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.MovedRecord;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
-import io.github.kafkatxn.processor.internal.shell.SharedCore;
 import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
-import java.util.List;
+import java.util.Objects;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.slf4j.Logger;
 
@@ -28,35 +26,26 @@ final class MatchedRecords {
     private final WarningLimiter warnings = new WarningLimiter();
 
     private final LaneContext lane;
-    private final SharedCore.ForInput shared;
 
-    MatchedRecords(LaneContext lane, SharedCore.ForInput shared) {
+    MatchedRecords(LaneContext lane) {
         this.lane = lane;
-        this.shared = shared;
     }
 
-    /**
-     * Adds the records that the core must receive to {@code target}.
-     *
-     * @return how many of the polled records are added or skipped. The partition is held at the next one
-     */
-    int admit(PartitionQueue queue, List<ConsumerRecord<byte[], byte[]>> polled, List<BufferedRecord> target) {
-        int decided = 0;
-        for (ConsumerRecord<byte[], byte[]> record : polled) {
-            MovedRecord moved = MovedRecord.of(record);
-            if (moved != null && moved.isOwn(lane.settings)) {
-                String problem = describe(moved);
-                if (!shared.ask(core -> core.reading().isReleased(queue, record.offset()))) {
-                    hold(queue, record.offset(), problem);
-                    break;
-                }
-                target.add(new BufferedRecord(queue, record, new RetryOrigin(record, 0, problem, null, false)));
-            } else if (moved == null || isInput(queue, record, moved)) {
-                target.add(new BufferedRecord(queue, record));
-            }
-            decided++;
+    void add(Admission admission, Admission.Polled polled) {
+        Admission.Admitted admitted = admission.add(polled, record -> rule(polled.queue(), record));
+        Hold hold = admitted.hold();
+        if (hold != null) {
+            warnAboutHold(
+                    polled.queue(), Objects.requireNonNull(admitted.rewindTo()).offset(), hold.detail());
         }
-        return decided;
+    }
+
+    private Ruling rule(PartitionQueue queue, ConsumerRecord<byte[], byte[]> record) {
+        MovedRecord moved = MovedRecord.of(record);
+        if (moved != null && moved.isOwn(lane.settings)) {
+            return new Ruling.Misplaced(describe(moved));
+        }
+        return moved == null || isInput(queue, record, moved) ? Ruling.INPUT : Ruling.SKIP;
     }
 
     private static String describe(MovedRecord moved) {
@@ -66,9 +55,7 @@ final class MatchedRecords {
                         + moved.topic();
     }
 
-    private void hold(PartitionQueue queue, long offset, String problem) {
-        shared.tell(
-                core -> core.reading().holdAtRecord(queue, new Hold(WaitReason.MISPLACED_RECORD, lane.now(), problem)));
+    private void warnAboutHold(PartitionQueue queue, long offset, String problem) {
         LOG.warn(
                 "{}: the lane does not read {} from offset {} on, although its topic matches a pattern. {}. If the"
                         + " topic is an input, a replay has probably named it by mistake: call deadLetter for this"

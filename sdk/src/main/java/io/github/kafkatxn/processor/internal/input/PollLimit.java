@@ -87,14 +87,13 @@ final class PollLimit {
         }
     }
 
-    /** {@return the records of one partition before the first discarded one} */
-    List<ConsumerRecord<byte[], byte[]>> complete(List<ConsumerRecord<byte[], byte[]>> polled) {
-        List<ConsumerRecord<byte[], byte[]>> all = Polls.records(polled);
+    /** {@return how many records of one partition precede the first discarded one} */
+    int complete(List<ConsumerRecord<byte[], byte[]>> polled) {
         return !full
-                ? all
-                : all.stream()
+                ? polled.size()
+                : (int) polled.stream()
                         .takeWhile(record -> record.key() != DISCARDED && record.value() != DISCARDED)
-                        .toList();
+                        .count();
     }
 
     private final class Counting implements Deserializer<byte[]> {

@@ -2,9 +2,11 @@ package io.github.kafkatxn.processor.internal.input;
 
 import io.github.kafkatxn.processor.WaitReason;
 import io.github.kafkatxn.processor.internal.cluster.FormerGroupQueries;
+import io.github.kafkatxn.processor.internal.core.Admission;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
-import io.github.kafkatxn.processor.internal.core.Hold;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
+import io.github.kafkatxn.processor.internal.core.Ruling;
+import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
 import io.github.kafkatxn.processor.internal.rules.RetryOwnership;
 import io.github.kafkatxn.processor.internal.rules.RetryOwnership.Ask;
 import io.github.kafkatxn.processor.internal.rules.RetryOwnership.Decision;
@@ -69,44 +71,13 @@ final class RetryPartitions {
         this.queries = queries;
     }
 
-    /**
-     * Adds the records that the core must receive to {@code target}.
-     *
-     * @return how many of the polled records are added or skipped. The lane must read the others again
-     */
-    int admit(
-            PartitionQueue queue,
-            RetrySteps.Step step,
-            List<ConsumerRecord<byte[], byte[]>> polled,
-            List<BufferedRecord> target) {
+    void add(Admission admission, Admission.Polled polled, RetrySteps.Step step) {
+        PartitionQueue queue = polled.queue();
         Inherited known = inherited.get(queue);
         FormerGroups former = known == null ? FormerGroups.UNKNOWN : known.former;
-        int decided = 0;
-        int skipped = 0;
-        for (ConsumerRecord<byte[], byte[]> record : polled) {
-            Decision decision = RetryRecords.decide(lane, record, step, former);
-            if (decision instanceof Ask ask) {
-                Inherited partition = inherited.computeIfAbsent(queue, key -> new Inherited());
-                partition.named.add(ask.retry().group());
-                partition.question = ask;
-                Hold hold = new Hold(
-                        WaitReason.FORMER_GROUP,
-                        lane.now(),
-                        "The former group " + ask.retry().group() + " may process this record");
-                shared.tell(core -> core.reading().holdAtRecord(queue, hold));
-                break;
-            }
-            decided++;
-            if (decision instanceof Skip) {
-                skipped++;
-                continue;
-            }
-            BufferedRecord buffered = new BufferedRecord(queue, record, RetryRecords.origin(lane, record, decision));
-            target.add(buffered);
-            if (decision instanceof NotRead notRead) {
-                warnAbout(buffered, notRead);
-            }
-        }
+        int skipped = admission
+                .add(polled, record -> rule(queue, record, RetryRecords.decide(lane, record, step, former)))
+                .skipped();
         if (skipped > 0) {
             LOG.info(
                     "{}: skipping {} records of {} before offset {}, because a former group has finished them",
@@ -115,7 +86,24 @@ final class RetryPartitions {
                     queue,
                     former.committed());
         }
-        return decided;
+    }
+
+    private Ruling rule(PartitionQueue queue, ConsumerRecord<byte[], byte[]> record, Decision decision) {
+        if (decision instanceof Ask ask) {
+            Inherited partition = inherited.computeIfAbsent(queue, key -> new Inherited());
+            partition.named.add(ask.retry().group());
+            partition.question = ask;
+            return new Ruling.Wait(
+                    WaitReason.FORMER_GROUP, "The former group " + ask.retry().group() + " may process this record");
+        }
+        if (decision instanceof Skip) {
+            return Ruling.SKIP;
+        }
+        RetryOrigin origin = RetryRecords.origin(lane, record, decision);
+        if (decision instanceof NotRead notRead) {
+            warnAbout(new BufferedRecord(queue, record, origin), notRead);
+        }
+        return new Ruling.Take(origin);
     }
 
     private void warnAbout(BufferedRecord record, NotRead notRead) {

@@ -87,8 +87,7 @@ class HoldsTest extends CoreFixture {
         PartitionQueue queue = assign();
 
         assertThat(core.input().reading().withoutPosition()).containsExactly(queue);
-        assertThatIllegalStateException()
-                .isThrownBy(() -> core.input().reading().rewind(queue, new OffsetAndMetadata(0)));
+        assertThatIllegalStateException().isThrownBy(() -> queue.state.rewind(new OffsetAndMetadata(0)));
     }
 
     private Consequence failUntilItEnds(Verdict verdict) {

@@ -6,7 +6,6 @@ import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.core.Phase;
 import io.github.kafkatxn.processor.internal.core.Result;
 import io.github.kafkatxn.processor.internal.core.Task;
-import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
 import io.github.kafkatxn.processor.internal.rules.ClusterFailures;
 import io.github.kafkatxn.processor.internal.rules.FirstStart;
 import io.github.kafkatxn.processor.internal.simulation.ModelBroker.Entry;
@@ -152,7 +151,10 @@ final class Ledger {
                         .allMatch(progress -> progress.committed() == log.end && !progress.hasUncommittedStart());
     }
 
-    BufferedRecord read(Assignment assignment, Entry entry) {
+    /** The lane has this record in its memory. */
+    void read(BufferedRecord record) {
+        Assignment assignment = assignments.get(record.queue);
+        Entry entry = assignment.log.entries.get(record.input.offset());
         Held held = new Held();
         held.assignment = assignment;
         held.entry = entry;
@@ -161,19 +163,7 @@ final class Ledger {
         entry.acquired = true;
         assignment.records.add(held);
         assignment.inputBytes += entry.input.value().length;
-        BufferedRecord record = new BufferedRecord(
-                assignment.queue,
-                entry.input,
-                entry.original == null
-                        ? entry.isMisplaced ? new RetryOrigin(entry.input, 0, "misplaced", null, false) : null
-                        : new RetryOrigin(
-                                entry.original,
-                                entry.dueAt,
-                                null,
-                                entry.ownFailure,
-                                assignment.log.partition.topic().equals(World.REPLAYS)));
         records.put(record, held);
-        return record;
     }
 
     /** Stores the outputs of a record or, with null, discards them. */

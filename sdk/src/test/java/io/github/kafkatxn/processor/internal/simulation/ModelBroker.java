@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.github.kafkatxn.processor.internal.core.Packing;
 import io.github.kafkatxn.processor.internal.core.Result;
 import io.github.kafkatxn.processor.internal.core.failure.Fate;
+import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
 import io.github.kafkatxn.processor.internal.rules.FirstStart;
 import io.github.kafkatxn.processor.internal.simulation.ModelTransaction.Written;
 import java.time.Duration;
@@ -77,6 +78,18 @@ final class ModelBroker {
          */
         List<ProducerRecord<byte[], byte[]>> outputs() {
             return List.of(output("a"), output("b"), output("c")).subList(0, outputs);
+        }
+
+        /** {@return the contents of its headers; null in an input topic} */
+        RetryOrigin origin() {
+            return original == null
+                    ? null
+                    : new RetryOrigin(
+                            original,
+                            dueAt,
+                            null,
+                            ownFailure,
+                            log.partition.topic().equals(World.REPLAYS));
         }
 
         ProducerRecord<byte[], byte[]> deadLetter() {

@@ -5,7 +5,6 @@ import io.github.kafkatxn.processor.internal.core.Hold;
 import io.github.kafkatxn.processor.internal.core.LaneCore;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.simulation.Ledger.Assignment;
-import io.github.kafkatxn.processor.internal.simulation.ModelBroker.Entry;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -71,17 +70,6 @@ final class SimulatedHolds {
         assignments.values().stream()
                 .filter(each -> each.log.partition.topic().equals(topic))
                 .forEach(each -> each.denied = denied);
-    }
-
-    /** {@return whether the lane holds the partition at this polled record} */
-    boolean holdsAt(Assignment assignment, Entry entry) {
-        if (!entry.isMisplaced || core.input().reading().isReleased(assignment.queue, entry.input.offset())) {
-            return false;
-        }
-        world.note("misplaced", entry);
-        assignment.misplaced = true;
-        core.input().reading().holdAtRecord(assignment.queue, new Hold(WaitReason.MISPLACED_RECORD, world.now, ""));
-        return true;
     }
 
     /** Ends the holds whose causes have ended. */

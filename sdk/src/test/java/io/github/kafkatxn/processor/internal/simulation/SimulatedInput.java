@@ -1,15 +1,18 @@
 package io.github.kafkatxn.processor.internal.simulation;
 
+import io.github.kafkatxn.processor.internal.core.Admission;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.LaneCore;
 import io.github.kafkatxn.processor.internal.core.Reading;
 import io.github.kafkatxn.processor.internal.core.Result;
+import io.github.kafkatxn.processor.internal.core.Ruling;
 import io.github.kafkatxn.processor.internal.rules.AbandonedTransactions;
 import io.github.kafkatxn.processor.internal.simulation.Ledger.Assignment;
 import io.github.kafkatxn.processor.internal.simulation.ModelBroker.Entry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 
 /** Acts as the thread of the lane: it polls, and follows the group. */
@@ -98,6 +101,7 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
         }
         if (assignment.searching && !world.leaderless.contains(topic) && !world.fault(30)) {
             assignment.searching = false;
+            assignment.position = 0;
             core.input().startAt(assignment.queue, 0, world.now);
         }
         if (assignment.queue.topicId == null && !world.undescribed.contains(topic)) {
@@ -132,13 +136,16 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
     private void fetch(Assignment assignment) {
         ModelBroker.Log log = assignment.log;
         Reading reading = core.input().reading();
-        // A hold can begin while the consumer polls.
-        boolean fetches = !reading.withoutFetches().contains(assignment.queue)
-                || (!assignment.misplaced && reading.hasPosition(assignment.queue) && world.fault(10));
+        // A poll can return records before the lane has paused their partition.
+        boolean fetches =
+                !reading.withoutFetches().contains(assignment.queue) || (!assignment.misplaced && world.fault(10));
         if (assignment.lost || !fetches || ledger.holds.isRefused(assignment.queue)) {
             return;
         }
         if (assignment.truncations != log.truncations) {
+            if (!reading.hasPosition(assignment.queue)) {
+                return;
+            }
             reading.search(assignment.queue);
             world.note("out of range", assignment.queue);
             core.input().outOfRange(assignment.queue, assignment.position);
@@ -150,25 +157,42 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
                 || core.input().fullPartitions(world.now).contains(assignment.queue)) {
             return;
         }
-        long to = Math.min(log.end, assignment.position + world.oneOf(1, 4, Ledger.LARGEST_POLL));
-        List<BufferedRecord> records = new ArrayList<>();
-        OffsetAndMetadata position = new OffsetAndMetadata(to);
-        for (Entry entry : log.entries.subMap(assignment.position, to).values()) {
-            boolean isTooMuch = !records.isEmpty() && world.fault(1);
-            if (isTooMuch || ledger.holds.holdsAt(assignment, entry)) {
-                position = new OffsetAndMetadata(entry.input.offset());
-                reading.rewind(assignment.queue, position);
-                break;
-            }
-            records.add(ledger.read(assignment, entry));
-        }
-        assignment.position = to;
-        world.note("polled", records);
-        core.input().polled(assignment.queue, records, position, world.now);
+        Admission admission = reading.admission(world.now);
+        Admission.Admitted admitted =
+                admission.add(nextRecords(assignment), record -> rule(log.entries.get(record.offset())));
+        world.note("polled", admitted);
+        admitted.records().forEach(ledger::read);
+        assignment.misplaced = admitted.hold() != null;
+        core.input().admit(admission, world.now);
         if (world.fault(2)) {
             // Aborted or compacted records have offsets too, so the lag can promise records that never come.
             core.input().behind(assignment.queue, 10_000);
         }
+    }
+
+    /** Acts as the consumer. Some offsets without an entry have a record of another group instead of a marker. */
+    private Admission.Polled nextRecords(Assignment assignment) {
+        ModelBroker.Log log = assignment.log;
+        long to = Math.min(log.end, assignment.position + world.oneOf(1, 4, Ledger.LARGEST_POLL));
+        List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
+        for (; assignment.position < to; assignment.position++) {
+            Entry entry = log.entries.get(assignment.position);
+            if (entry != null) {
+                records.add(entry.input);
+            } else if (assignment.position % 3 == 0) {
+                records.add(new ConsumerRecord<>(
+                        log.partition.topic(), log.partition.partition(), assignment.position, null, null));
+            }
+        }
+        int complete = world.fault(5) ? world.random.nextInt(records.size() + 1) : records.size();
+        return new Admission.Polled(assignment.queue, records, complete, new OffsetAndMetadata(to));
+    }
+
+    private static Ruling rule(Entry entry) {
+        if (entry == null) {
+            return Ruling.SKIP;
+        }
+        return entry.isMisplaced ? new Ruling.Misplaced("misplaced") : new Ruling.Take(entry.origin());
     }
 
     private void acquire(ModelBroker.Log log) {
@@ -187,7 +211,8 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
                 // An older broker delivers whole record batches.
                 .limit(world.chance(50) ? Ledger.LARGEST_POLL : Math.min(size, Ledger.LARGEST_POLL))
                 .toList()) {
-            BufferedRecord record = ledger.read(ledger.assign(log), entry);
+            BufferedRecord record = new BufferedRecord(ledger.assign(log).queue, entry.input, entry.origin());
+            ledger.read(record);
             if (entry.nature != ModelBroker.Nature.GOOD && world.chance(20)) {
                 world.note("delivered too often", record);
                 Result letter = SimulatedWorker.deadLetter(entry);
