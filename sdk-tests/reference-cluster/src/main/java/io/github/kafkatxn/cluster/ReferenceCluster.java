@@ -17,6 +17,7 @@ import io.github.kafkatxn.cluster.internal.node.ClusterClock;
 import io.github.kafkatxn.cluster.internal.share.SharePartition;
 import io.github.kafkatxn.cluster.internal.share.SharePartitionKey;
 import io.github.kafkatxn.cluster.internal.txn.TransactionMetadata;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -331,7 +333,34 @@ public final class ReferenceCluster implements AutoCloseable {
      * @param value the value, or null for a tombstone
      */
     public void produce(String topic, @Nullable String key, @Nullable String value) {
-        topicRecords.append(topic, key, value);
+        produce(topic, TopicRecords.encode(key), TopicRecords.encode(value), Map.of());
+    }
+
+    /**
+     * Writes a record of any format, like {@link #produce(String, String, String)}. With a serde, pass
+     * {@code serde.serializer().serialize(topic, value)}.
+     *
+     * @param topic an existing topic
+     * @param key the key, or null
+     * @param value the value, or null for a tombstone
+     * @param headers the headers
+     */
+    public void produce(String topic, byte @Nullable [] key, byte @Nullable [] value, Map<String, byte[]> headers) {
+        topicRecords.append(topic, key, value, headers);
+    }
+
+    /**
+     * Writes a record and an abort marker, so only a {@code read_uncommitted} consumer gets the record. Its key selects
+     * the partition. No transaction coordinator knows this transaction.
+     *
+     * @param topic an existing topic
+     * @param key the key, or null
+     * @param value the value, or null for a tombstone
+     * @param headers the headers
+     */
+    public void produceAborted(
+            String topic, byte @Nullable [] key, byte @Nullable [] value, Map<String, byte[]> headers) {
+        topicRecords.appendAborted(topic, key, value, headers);
     }
 
     /**
@@ -339,10 +368,28 @@ public final class ReferenceCluster implements AutoCloseable {
      * are visible, so this method first waits up to 2 seconds for the markers of ended transactions.
      *
      * @param topic an existing topic
-     * @return the records, ordered by partition and offset
+     * @return the records, ordered by partition and offset. Bytes that are not UTF-8 all become the same character, so
+     *     read other formats with {@link #records(String, BiFunction, BiFunction)}
      */
     public List<TopicRecord> records(String topic) {
-        return topicRecords.committed(topic);
+        return topicRecords.committed(topic, TopicRecords::text);
+    }
+
+    /**
+     * Reads records of any format, like {@link #records(String)}. With a serde, pass
+     * {@code serde.deserializer()::deserialize}; this works with each version of kafka-clients. The functions run on
+     * the calling thread, and never get null.
+     *
+     * @param topic an existing topic
+     * @param keys gets the topic and the bytes of a key
+     * @param values gets the topic and the bytes of a value
+     * @param <K> the type of the keys
+     * @param <V> the type of the values
+     * @return the records, ordered by partition and offset
+     */
+    public <K, V> List<TypedRecord<K, V>> records(
+            String topic, BiFunction<String, byte[], K> keys, BiFunction<String, byte[], V> values) {
+        return topicRecords.deserialized(topic, keys, values);
     }
 
     /**
@@ -356,7 +403,18 @@ public final class ReferenceCluster implements AutoCloseable {
      *     group read different topics, because one member may join long before the others
      */
     public void awaitLagZero(String group, String... topics) {
-        topicRecords.awaitLagZero(group, Set.copyOf(List.of(topics)));
+        awaitLagZero(group, Duration.ofSeconds(60), topics);
+    }
+
+    /**
+     * Waits like {@link #awaitLagZero(String, String...)}, with another time limit.
+     *
+     * @param group the group id; the group may join later
+     * @param limit the real time after which this method throws an {@link AssertionError}
+     * @param topics existing topics that count even before a member subscribes to them
+     */
+    public void awaitLagZero(String group, Duration limit, String... topics) {
+        topicRecords.awaitLagZero(group, limit, Set.copyOf(List.of(topics)));
     }
 
     /** {@return the transactions, producers, transaction markers and offsets that the nodes know} */

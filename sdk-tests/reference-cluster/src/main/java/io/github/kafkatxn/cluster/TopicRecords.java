@@ -2,7 +2,9 @@ package io.github.kafkatxn.cluster;
 
 import io.github.kafkatxn.cluster.internal.log.AppendRules;
 import io.github.kafkatxn.cluster.internal.log.Appended;
+import io.github.kafkatxn.cluster.internal.log.LedPartition;
 import io.github.kafkatxn.cluster.internal.log.PartitionLog;
+import io.github.kafkatxn.cluster.internal.log.TransactionMarker;
 import io.github.kafkatxn.cluster.internal.log.VerificationGuard;
 import io.github.kafkatxn.cluster.internal.metadata.ClusterImage;
 import io.github.kafkatxn.cluster.internal.metadata.Controller;
@@ -11,6 +13,7 @@ import io.github.kafkatxn.cluster.internal.metadata.NodeSettings;
 import io.github.kafkatxn.cluster.internal.metadata.TopicInfo;
 import io.github.kafkatxn.cluster.internal.net.ControllerThread;
 import io.github.kafkatxn.cluster.internal.share.SharePartition;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -26,6 +30,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -36,8 +41,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates topics, and writes and reads their records on the threads of the nodes, without a client. */
 final class TopicRecords {
-    private static final Duration MAX_WAIT = Duration.ofSeconds(60);
-
     private final ControllerThread controller;
     private final ClusterState.Leaders leaders;
     private final ClusterState state;
@@ -103,41 +106,92 @@ final class TopicRecords {
         }
     }
 
-    void append(String topic, @Nullable String key, @Nullable String value) {
-        TopicInfo info = require(topic);
-        byte[] keyBytes = encode(key);
-        int partition = keyBytes == null
-                ? 0
-                : Utils.toPositive(Utils.murmur2(keyBytes)) % info.partitions().size();
-        Appended result = leaders.inspect(new TopicPartition(topic, partition), leader -> {
-            SimpleRecord record = new SimpleRecord(leader.loop().millis(), keyBytes, encode(value));
-            return leader.partitions()
-                    .find(new TopicPartition(topic, partition))
-                    .orElseThrow()
-                    .append(
-                            MemoryRecords.withRecords(Compression.NONE, record),
-                            AppendRules.of(info.configs(), leader.settings()),
-                            VerificationGuard.NONE);
+    void append(String topic, byte @Nullable [] key, byte @Nullable [] value, Map<String, byte[]> headers) {
+        append(
+                topic,
+                key,
+                value,
+                headers,
+                (led, record, rules) ->
+                        led.append(MemoryRecords.withRecords(Compression.NONE, record), rules, VerificationGuard.NONE));
+    }
+
+    void appendAborted(String topic, byte @Nullable [] key, byte @Nullable [] value, Map<String, byte[]> headers) {
+        long producer = controller.call(decide -> decide.takeProducerIds(1));
+        short epoch = 0;
+        append(topic, key, value, headers, (led, record, rules) -> {
+            Appended result = led.append(
+                    MemoryRecords.withTransactionalRecords(Compression.NONE, producer, epoch, 0, record),
+                    rules,
+                    led.startVerification(producer, epoch, 0, false).guard());
+            return result.error() == Errors.NONE
+                    ? led.appendMarker(new TransactionMarker(producer, epoch, false, 0, (byte) 1))
+                    : result;
         });
+    }
+
+    /** Runs on the thread of the partition leader. */
+    private interface Write {
+        Appended to(LedPartition led, SimpleRecord record, AppendRules rules);
+    }
+
+    private void append(
+            String topic, byte @Nullable [] key, byte @Nullable [] value, Map<String, byte[]> headers, Write write) {
+        TopicInfo info = require(topic);
+        int index = key == null
+                ? 0
+                : Utils.toPositive(Utils.murmur2(key)) % info.partitions().size();
+        TopicPartition partition = new TopicPartition(topic, index);
+        Header[] recordHeaders = headers.entrySet().stream()
+                .map(header -> new RecordHeader(header.getKey(), header.getValue()))
+                .toArray(Header[]::new);
+        Appended result = leaders.inspect(
+                partition,
+                leader -> write.to(
+                        leader.partitions().find(partition).orElseThrow(),
+                        new SimpleRecord(leader.loop().millis(), key, value, recordHeaders),
+                        AppendRules.of(info.configs(), leader.settings())));
         if (result.error() != Errors.NONE) {
             throw new IllegalArgumentException("topic " + topic + " rejects the record: "
                     + result.recordErrors().getOrDefault(0, result.message()));
         }
     }
 
-    List<TopicRecord> committed(String topic) {
-        markers.awaitAll();
-        List<TopicRecord> records = new ArrayList<>();
-        for (int partition = 0; partition < require(topic).partitions().size(); partition++) {
-            records.addAll(committed(new TopicPartition(topic, partition), 0, Integer.MAX_VALUE));
+    /** The nodes return Latin-1, which keeps each byte. So a slow or failing deserializer does not affect a node. */
+    <K, V> List<TypedRecord<K, V>> deserialized(
+            String topic, BiFunction<String, byte[], K> keys, BiFunction<String, byte[], V> values) {
+        Charset latin1 = StandardCharsets.ISO_8859_1;
+        List<TypedRecord<K, V>> records = new ArrayList<>();
+        for (TopicRecord record : committed(topic, bytes -> new String(bytes, latin1))) {
+            Map<String, byte[]> headers = new LinkedHashMap<>();
+            record.headers().forEach((name, value) -> headers.put(name, value.getBytes(latin1)));
+            records.add(new TypedRecord<>(
+                    record.partition(),
+                    record.offset(),
+                    record.timestamp(),
+                    record.key() == null ? null : keys.apply(topic, record.key().getBytes(latin1)),
+                    record.value() == null
+                            ? null
+                            : values.apply(topic, record.value().getBytes(latin1)),
+                    headers));
         }
         return records;
     }
 
-    private List<TopicRecord> committed(TopicPartition partition, long from, int limit) {
+    List<TopicRecord> committed(String topic, Function<byte[], String> decoder) {
+        markers.awaitAll();
+        List<TopicRecord> records = new ArrayList<>();
+        for (int partition = 0; partition < require(topic).partitions().size(); partition++) {
+            records.addAll(committed(new TopicPartition(topic, partition), 0, Integer.MAX_VALUE, decoder));
+        }
+        return records;
+    }
+
+    private List<TopicRecord> committed(
+            TopicPartition partition, long from, int limit, Function<byte[], String> decoder) {
         return state.inLog(
                 partition,
-                led -> read(led.log(), partition.partition(), from)
+                led -> read(led.log(), partition.partition(), from, decoder)
                         .takeWhile(record -> record.offset() < led.lastStableOffset())
                         .filter(record -> record.status() == TopicRecord.Status.COMMITTED)
                         .limit(limit)
@@ -165,15 +219,15 @@ final class TopicRecords {
                 });
     }
 
-    void awaitLagZero(String group, Set<String> topics) {
+    void awaitLagZero(String group, Duration limit, Set<String> topics) {
         topics.forEach(this::require);
         long start = System.nanoTime();
         Map<TopicPartition, Long> positions = positions(group, topics);
-        while (!areAtTheEnd(positions, start)) {
-            if (System.nanoTime() - start > MAX_WAIT.toNanos()) {
+        while (!areAtTheEnd(positions, start, limit)) {
+            if (System.nanoTime() - start > limit.toNanos()) {
                 throw new AssertionError(
                         positions.isEmpty()
-                                ? "group " + group + " has neither members nor committed offsets after " + MAX_WAIT
+                                ? "group " + group + " has neither members nor committed offsets after " + limit
                                         + ". If you have started a processor, its log says why it has not joined."
                                         + " Also check the group id, and that its consumers run and use bootstrapServers() of"
                                         + " this cluster. A @SpringBootTest cannot use @WithKafka; see the guide"
@@ -182,7 +236,7 @@ final class TopicRecords {
                                         + state.groups().stream()
                                                 .map(ClusterState.Group::id)
                                                 .toList()
-                                : "group " + group + " still has unprocessed records after " + MAX_WAIT + ": "
+                                : "group " + group + " still has unprocessed records after " + limit + ": "
                                         + lag(positions, Integer.MAX_VALUE)
                                         + ". If a processor has stopped or waits, its log says why");
             }
@@ -195,11 +249,11 @@ final class TopicRecords {
      * Counts again after the markers: records can be committed but not visible yet. They may be inputs of the group, or
      * outputs that the group also reads.
      */
-    private boolean areAtTheEnd(Map<TopicPartition, Long> positions, long start) {
+    private boolean areAtTheEnd(Map<TopicPartition, Long> positions, long start, Duration limit) {
         if (positions.isEmpty() || lag(positions, 1).containsValue(1)) {
             return false;
         }
-        markers.awaitAll(MAX_WAIT.minusNanos(System.nanoTime() - start));
+        markers.awaitAll(limit.minusNanos(System.nanoTime() - start));
         return !lag(positions, 1).containsValue(1);
     }
 
@@ -210,8 +264,8 @@ final class TopicRecords {
      */
     private Map<TopicPartition, Integer> lag(Map<TopicPartition, Long> positions, int limit) {
         Map<TopicPartition, Integer> lag = new LinkedHashMap<>();
-        positions.forEach((partition, from) ->
-                lag.put(partition, committed(partition, from, limit).size()));
+        positions.forEach((partition, from) -> lag.put(
+                partition, committed(partition, from, limit, TopicRecords::text).size()));
         return lag;
     }
 
@@ -282,7 +336,7 @@ final class TopicRecords {
         return new String(bytes, StandardCharsets.UTF_8);
     }
 
-    private static byte @Nullable [] encode(@Nullable String text) {
+    static byte @Nullable [] encode(@Nullable String text) {
         return text == null ? null : text.getBytes(StandardCharsets.UTF_8);
     }
 }

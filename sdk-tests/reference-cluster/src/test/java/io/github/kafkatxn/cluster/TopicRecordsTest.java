@@ -11,6 +11,7 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
@@ -48,6 +50,54 @@ class TopicRecordsTest {
                     .isThrownBy(() -> compacting.produce("a", null, "v"))
                     .withMessageContaining("must have a key");
         }
+    }
+
+    @Test
+    void binaryRecordsKeepEachByte(ReferenceCluster kafka) {
+        kafka.createTopics("a");
+        var longs = Serdes.Long();
+        byte[] header = {-1, 0, -128};
+        kafka.produce("a", null, longs.serializer().serialize("a", 150L), Map.of("h", header));
+        kafka.produce("a", longs.serializer().serialize("a", 200L), null, Map.of());
+
+        var records = kafka.records("a", longs.deserializer()::deserialize, longs.deserializer()::deserialize);
+
+        assertThat(records)
+                .extracting(TypedRecord::key, TypedRecord::value)
+                .containsExactly(tuple(null, 150L), tuple(200L, null));
+        assertThat(records.get(0).headers().get("h")).isEqualTo(header);
+    }
+
+    @Test
+    void onlyAReadUncommittedConsumerGetsAnAbortedRecord(ReferenceCluster kafka) {
+        kafka.createTopics("a");
+        kafka.produceAborted("a", null, new byte[] {'x'}, Map.of());
+        kafka.produce("a", null, "last");
+
+        assertThat(kafka.records("a")).extracting(TopicRecord::value).containsExactly("last");
+        assertThat(consumeUntilLast(kafka, "read_committed")).containsExactly("last");
+        assertThat(consumeUntilLast(kafka, "read_uncommitted")).containsExactly("x", "last");
+    }
+
+    private static List<String> consumeUntilLast(ReferenceCluster kafka, String isolation) {
+        Map<String, Object> config = Map.of(
+                "bootstrap.servers", kafka.bootstrapServers(), "isolation.level", isolation, "fetch.max.wait.ms", 10);
+        List<String> values = new ArrayList<>();
+        try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            consumer.assign(kafka.state().partitions("a"));
+            consumer.seekToBeginning(consumer.assignment());
+            while (!values.contains("last")) {
+                consumer.poll(Duration.ofSeconds(1)).forEach(record -> values.add(record.value()));
+            }
+        }
+        return values;
+    }
+
+    @Test
+    void awaitLagZeroFailsAfterTheGivenLimit(ReferenceCluster kafka) {
+        assertThatThrownBy(() -> kafka.awaitLagZero("absent", Duration.ofMillis(20)))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContaining("after PT0.02S");
     }
 
     @Test

@@ -10,8 +10,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
  * that fit.
  *
  * <p>A selector changes this object, so create a new fault or query for another selection. A second call of
- * {@link #version}, {@link #node}, {@link #clientId}, {@link #topic}, {@link #topicId} or {@link #partition} throws an
- * {@link IllegalStateException}.
+ * {@link #version}, {@link #node}, {@link #clientId}, {@link #clientIdPrefix}, {@link #topic}, {@link #topicId} or
+ * {@link #partition} throws an {@link IllegalStateException}.
  *
  * @param <S> the type that the selectors return, so that calls can be chained
  */
@@ -40,6 +40,17 @@ public interface Selection<S extends Selection<S>> {
      * @return this
      */
     S clientId(String clientId);
+
+    /**
+     * Selects requests of several clients, such as the producers and consumers of one instance of an application.
+     * Processors, spring-kafka and Kafka Streams append suffixes to the {@code client.id} that they get.
+     *
+     * @param prefix the beginning of the {@code client.id}
+     * @return this
+     */
+    default S clientIdPrefix(String prefix) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement clientIdPrefix");
+    }
 
     /**
      * Selects requests that contain a transactional id.

@@ -80,6 +80,17 @@ class FaultPlanTest {
     }
 
     @Test
+    void aPrefixSelectsTheClientsWhoseIdBeginsWithIt(ReferenceCluster cluster) throws IOException {
+        cluster.faults().on(ApiKey.API_VERSIONS).clientIdPrefix("ra").answerWith(Errors.UNKNOWN_SERVER_ERROR);
+        try (RawClient client = RawClient.of(cluster)) {
+            assertThat(client.apiVersions().errorCode()).isEqualTo(Errors.UNKNOWN_SERVER_ERROR.code());
+        }
+
+        assertThat(cluster.requests().onAny().clientIdPrefix("raw").count()).isOne();
+        assertThat(cluster.requests().onAny().clientIdPrefix("aw").count()).isZero();
+    }
+
+    @Test
     void ruleHoldsARequestUntilItIsReleased(ReferenceCluster cluster) throws IOException {
         FaultRule rule =
                 cluster.faults().on(ApiKey.API_VERSIONS).clientId("raw").hold();
@@ -217,7 +228,7 @@ class FaultPlanTest {
         assertThatThrownBy(() -> faults.on(ApiKey.PRODUCE).group("g"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("Produce requests have no group; possible selectors: transactionalId, topic, topicId,"
-                        + " partition, node, clientId, version, fromClients, fromNodes, where");
+                        + " partition, node, clientId, clientIdPrefix, version, fromClients, fromNodes, where");
         assertThatThrownBy(() -> faults.on(ApiKey.END_TXN).partition(0)).hasMessageContaining("have no partition");
         assertThatThrownBy(() -> faults.on(ApiKey.END_TXN).version(6)).hasMessageContaining("there are 0 to 5");
         assertThatThrownBy(() -> faults.on(ApiKey.END_TXN).node(1)).hasMessageContaining("0 to 0");

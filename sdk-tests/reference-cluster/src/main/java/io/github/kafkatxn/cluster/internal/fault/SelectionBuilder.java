@@ -59,6 +59,14 @@ abstract class SelectionBuilder<S extends Selection<S>> implements Selection<S> 
     }
 
     @Override
+    public final S clientIdPrefix(String prefix) {
+        choose("clientIdPrefix", prefix);
+        return and(
+                "client id prefix " + prefix,
+                received -> received.request().clientId().startsWith(prefix));
+    }
+
+    @Override
     public final S transactionalId(String transactionalId) {
         require("transactional id", FieldReader::hasTransactionalId);
         return and(
@@ -191,7 +199,7 @@ abstract class SelectionBuilder<S extends Selection<S>> implements Selection<S> 
         if (fields.hasPartition()) {
             selectors.add("partition");
         }
-        selectors.addAll(List.of("node", "clientId", "version", "fromClients", "fromNodes", "where"));
+        selectors.addAll(List.of("node", "clientId", "clientIdPrefix", "version", "fromClients", "fromNodes", "where"));
         return selectors;
     }
 }
