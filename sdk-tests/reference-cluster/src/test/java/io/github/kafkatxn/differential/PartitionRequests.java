@@ -2,6 +2,7 @@ package io.github.kafkatxn.differential;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,6 +27,7 @@ import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.requests.FetchResponse;
 
 /** Requests of producers and consumers to partition leaders. */
 final class PartitionRequests {
@@ -43,7 +45,7 @@ final class PartitionRequests {
         return List.of(
                 new RequestType("Produce", "id pid e topic stale p s n idempotent plain", PartitionRequests::produce),
                 new RequestType("EndOffsets", "topic p", PartitionRequests::offsets),
-                new RequestType("Fetch", "topic stale p from bytes wait uncommitted", PartitionRequests::fetch),
+                new RequestType("Fetch", "topic stale p from bytes wait uncommitted records", PartitionRequests::fetch),
                 new RequestType("FetchEachOffset", "topic p bytes uncommitted", PartitionRequests::fetchEach));
     }
 
@@ -120,14 +122,29 @@ final class PartitionRequests {
 
     /**
      * {@code Fetch v12 p0 from=0}: returns the batches and the aborted transactions. Reads committed records, unless it
-     * has the word {@code uncommitted}. {@code wait=100} waits up to 100 ms for records.
+     * has the word {@code uncommitted}. {@code wait=100} waits up to 100 ms for records. The word {@code records} adds
+     * their number, their size and a checksum.
      */
     private static String fetch(Step step, ScenarioNames names, NodeConnection connection) throws IOException {
         FetchResponseData response = fetch(step, step.number("from", 0), names, connection);
         if (response.errorCode() != 0) {
             return "top:" + Errors.forCode(response.errorCode());
         }
-        return partition(only(response), names);
+        PartitionData data = only(response);
+        return partition(data, names) + (step.has("records") ? contents(data) : "");
+    }
+
+    private static String contents(PartitionData data) {
+        List<String> records = new ArrayList<>();
+        for (RecordBatch batch : FetchResponse.recordsOrFail(data).batches()) {
+            batch.ensureValid();
+            if (!batch.isControlBatch()) {
+                batch.forEach(record -> records.add(record.offset() + " " + (record.timestamp() - NOW) + " "
+                        + StandardCharsets.UTF_8.decode(record.value())));
+            }
+        }
+        return " records=" + records.size() + " bytes=" + FetchResponse.recordsSize(data) + " checksum="
+                + records.hashCode();
     }
 
     /**

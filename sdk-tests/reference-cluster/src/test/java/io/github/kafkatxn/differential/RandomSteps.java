@@ -80,7 +80,7 @@ final class RandomSteps {
                 String place = " topic=" + topic + " p" + partition;
                 steps.add("DescribeProducers v0" + place);
                 steps.add("EndOffsets v8" + place);
-                steps.add("Fetch v" + version(4, 18) + place + sometimes(50, " uncommitted", ""));
+                steps.add("Fetch v" + version(4, 18) + place + " records" + sometimes(50, " uncommitted", ""));
             }
             for (String group : GROUPS) {
                 steps.add("OffsetFetch v" + version(7, 10) + " g=" + group + " topic=" + topic + " p0,1,2"

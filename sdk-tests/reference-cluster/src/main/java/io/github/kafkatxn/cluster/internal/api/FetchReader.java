@@ -27,8 +27,8 @@ final class FetchReader {
      *
      * @param partitions the result for each partition, in the order of the request
      * @param bytes the total size of the records
-     * @param respondNow whether the node must respond without waiting for more records: a partition has an error, or
-     *     the read stopped at the end of a log segment
+     * @param respondNow whether the node must respond without waiting for more records, for example because a partition
+     *     has an error
      */
     record Result(List<PartitionResult> partitions, long bytes, boolean respondNow) {}
 
@@ -95,7 +95,7 @@ final class FetchReader {
                     .map(FetchReader::encode)
                     .forEach(data.abortedTransactions()::add);
         }
-        return slice.more() || (readCommitted && offset > log.lastStableOffset());
+        return readCommitted && offset > log.lastStableOffset();
     }
 
     private static boolean isOutOfRange(PartitionLog log, FetchPartition requested) {

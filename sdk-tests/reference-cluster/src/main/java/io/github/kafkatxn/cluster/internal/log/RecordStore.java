@@ -1,11 +1,13 @@
 package io.github.kafkatxn.cluster.internal.log;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
@@ -54,7 +56,8 @@ final class RecordStore {
     }
 
     /**
-     * Reads from the batch that contains an offset, at most to the end of its segment.
+     * Reads from the batch that contains an offset. Continues in the next segments, because those of a broker are much
+     * larger.
      *
      * @param from the offset, which must not be deleted
      * @param maxBytes the maximum size
@@ -65,20 +68,56 @@ final class RecordStore {
         if (from >= before) {
             return LogSlice.empty(from);
         }
-        Segment segment = segments.get(indexOf(from));
+        int index = indexOf(from);
+        Segment segment = segments.get(index);
         int first = segment.find(from);
         int start = segment.position(first);
-        int limit = before < segment.nextOffset() ? segment.position(segment.find(before)) : segment.end();
         int size = Math.max(maxBytes, wholeBatch ? segment.sizeInBytes(first) : 0);
-        if (limit <= start || size < segment.sizeInBytes(first)) {
+        if (segment.endBefore(before) <= start || size < segment.sizeInBytes(first)) {
             return LogSlice.empty(from);
         }
-        int end = (int) Math.min(limit, (long) start + size);
-        return new LogSlice(
-                segment.slice(start, end),
-                segment.offsetFrom(end),
-                segment.offsetFrom(end + INDEX_INTERVAL),
-                before > segment.nextOffset());
+        MemoryRecords records = join(slices(index, start, size, before));
+        long end = (long) start + records.sizeInBytes();
+        return new LogSlice(records, offsetFrom(index, end), offsetFrom(index, end + INDEX_INTERVAL));
+    }
+
+    /** Returns one slice for each segment, from a position in the segment with this index on. */
+    private List<MemoryRecords> slices(int index, int position, int maxBytes, long before) {
+        List<MemoryRecords> slices = new ArrayList<>();
+        int start = position;
+        int left = maxBytes;
+        for (Segment segment : segments.subList(index, segments.size())) {
+            int size = Math.min(left, segment.endBefore(before) - start);
+            if (size == 0) {
+                break;
+            }
+            slices.add(segment.slice(start, start + size));
+            left -= size;
+            start = 0;
+        }
+        return slices;
+    }
+
+    private static MemoryRecords join(List<MemoryRecords> slices) {
+        if (slices.size() == 1) {
+            return slices.get(0);
+        }
+        ByteBuffer joined = ByteBuffer.allocate(
+                slices.stream().mapToInt(MemoryRecords::sizeInBytes).sum());
+        slices.forEach(slice -> joined.put(slice.buffer()));
+        return MemoryRecords.readableRecords(joined.flip());
+    }
+
+    /** Like {@link Segment#offsetFrom}, but the position may be after the end of the segment with this index. */
+    private long offsetFrom(int index, long position) {
+        long left = position;
+        for (Segment segment : segments.subList(index, segments.size())) {
+            if (left < segment.end()) {
+                return segment.offsetFrom((int) left);
+            }
+            left -= segment.end();
+        }
+        return endOffset;
     }
 
     /** Finds the first batch with a record that has this timestamp or a later one. */

@@ -54,6 +54,11 @@ final class Segment {
         return buffer.position();
     }
 
+    /** Returns the position after the last batch that ends before an offset, or 0 if there is none. */
+    int endBefore(long offset) {
+        return offset < nextOffset ? position(find(offset)) : end();
+    }
+
     boolean hasRoom(int bytes) {
         return buffer.remaining() >= bytes;
     }

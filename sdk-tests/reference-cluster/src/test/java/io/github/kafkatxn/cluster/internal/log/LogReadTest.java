@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -47,16 +48,28 @@ class LogReadTest {
             LogSlice slice = partition.log.read(from, 1, false, true);
             assertThat(offsets(slice)).containsExactly(from);
         }
-        long from = 0;
-        while (from < batches) {
-            LogSlice slice = partition.log.read(from, 10_000_000, false, true);
-            assertThat(slice.records().batches().iterator().next().baseOffset()).isEqualTo(from);
-            assertThat(slice.more()).isEqualTo(slice.nextOffset() < batches);
-            from = slice.nextOffset();
-        }
         List<Long> all = new ArrayList<>();
         partition.log.batches().forEach(batch -> all.add(batch.baseOffset()));
         assertThat(all).hasSize(batches).isSorted();
+        assertThat(offsets(partition.log.read(0, Integer.MAX_VALUE, false, true)))
+                .isEqualTo(all);
+    }
+
+    @Test
+    void onlyTheByteLimitEndsARead() {
+        for (int i = 0; i < 100; i++) {
+            append(i, 1_000);
+        }
+        int size = partition.log.read(0, 1, false, true).sizeInBytes();
+        for (long from = 0; from < 60; from++) {
+            LogSlice slice = partition.log.read(from, 30 * size + 10, false, true);
+            assertThat(slice.sizeInBytes()).isEqualTo(30 * size + 10);
+            assertThat(offsets(slice))
+                    .isEqualTo(LongStream.range(from, from + 30).boxed().toList());
+            assertThat(slice.records().batches()).allMatch(RecordBatch::isValid);
+            assertThat(slice.nextOffset()).isEqualTo(from + 31);
+            assertThat(slice.upperBound()).isEqualTo(from + 34);
+        }
     }
 
     @Test
@@ -69,8 +82,8 @@ class LogReadTest {
         }
         long from = 0;
         while (from < partition.log.endOffset()) {
-            LogSlice slice = partition.log.read(from, 2 * mebibyte, false, true);
-            assertThat(slice.sizeInBytes()).isLessThan(mebibyte);
+            LogSlice slice = partition.log.read(from, 1, false, true);
+            assertThat(slice.records().buffer().array().length).isLessThan(mebibyte);
             from = slice.nextOffset();
         }
     }
