@@ -97,7 +97,7 @@ public final class Node {
                 loop,
                 image::current,
                 shared.settings(),
-                markerPeers,
+                RandomDelays.OF_BUILD.forMarkers(loop, markerPeers),
                 new ProducerIds(
                         first -> access().submit(decide -> decide.takeProducerIds(ProducerIds.BLOCK), first::accept)),
                 shared.steps().apply(loop));
@@ -150,7 +150,10 @@ public final class Node {
     public int start(int port) {
         int bound = open(port == 0 ? address.port(id) : port);
         loop.start();
-        unsubscribe = controller.call(decide -> decide.subscribe(next -> loop.execute(() -> apply(next))));
+        unsubscribe = controller.call(decide -> decide.subscribe(next -> {
+            RandomDelays.OF_BUILD.beforeMetadata();
+            loop.execute(() -> apply(next));
+        }));
         controller.call(decide -> {
             decide.nodeUp(id, address.advertisedHost(), bound);
             return bound;

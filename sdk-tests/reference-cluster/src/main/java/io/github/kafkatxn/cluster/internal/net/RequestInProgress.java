@@ -89,11 +89,16 @@ final class RequestInProgress implements UnfinishedRequest {
         }
         finished = true;
         switch (action.kind()) {
-            case SEND -> connection.respond(encode(action.response().orElseThrow()));
+            case SEND -> send(action.response().orElseThrow());
             case NO_RESPONSE -> connection.readNext();
             case CLOSE_CONNECTION -> connection.close();
             case STOP_RESPONDING -> connection.stopResponding();
         }
+    }
+
+    private void send(ApiMessage response) {
+        ByteBuffer encoded = encode(response);
+        RandomDelays.OF_BUILD.respond(loop(), response, () -> connection.respond(encoded));
     }
 
     private @Nullable ByteBuffer encode(ApiMessage response) {
