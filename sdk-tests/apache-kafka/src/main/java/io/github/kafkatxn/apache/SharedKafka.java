@@ -1,5 +1,7 @@
 package io.github.kafkatxn.apache;
 
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
@@ -15,17 +17,27 @@ final class SharedKafka {
         return SHARED.compute(transactionVersion, SharedKafka::openOrStart);
     }
 
+    /** {@return the properties of the broker, without its id, listeners and folders} */
+    static Map<String, String> brokerProperties() {
+        ApacheKafkaSettings settings = settings().build();
+        Map<String, String> properties = new TreeMap<>(TestDefaults.of(settings.brokers()));
+        properties.putAll(settings.brokerProperties());
+        return properties;
+    }
+
     private static ApacheKafka openOrStart(int transactionVersion, @Nullable ApacheKafka previous) {
         return previous != null && previous.isOpen()
                 ? previous
-                : ApacheKafka.builder()
-                        .transactionVersion(transactionVersion)
-                        .quickStart()
-                        .brokerProperty("num.network.threads", "1")
-                        .brokerProperty("num.io.threads", "2")
-                        .brokerProperty("metadata.max.idle.interval.ms", "5000")
-                        .relayed()
-                        .longBrokerSessionTimeout()
-                        .start();
+                : settings().transactionVersion(transactionVersion).start();
+    }
+
+    private static ApacheKafkaSettings.Builder settings() {
+        return ApacheKafka.builder()
+                .quickStart()
+                .brokerProperty("num.network.threads", "1")
+                .brokerProperty("num.io.threads", "2")
+                .brokerProperty("metadata.max.idle.interval.ms", "5000")
+                .relayed()
+                .longBrokerSessionTimeout();
     }
 }

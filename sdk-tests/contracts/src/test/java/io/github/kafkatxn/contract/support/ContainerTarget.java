@@ -2,6 +2,7 @@ package io.github.kafkatxn.contract.support;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.github.kafkatxn.apache.ContainerEnvironment;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.clients.CommonClientConfigs;
@@ -15,15 +16,7 @@ record ContainerTarget(KafkaContainer kafka) implements KafkaTarget, AutoCloseab
     /** Starts a container. Skips the tests if Docker is not available. */
     static ContainerTarget start() {
         assumeTrue(DockerClientFactory.instance().isDockerAvailable(), "Docker is not available");
-        KafkaContainer container = new KafkaContainer(IMAGE)
-                .withEnv("KAFKA_AUTO_CREATE_TOPICS_ENABLE", "false")
-                .withEnv("KAFKA_GROUP_MIN_SESSION_TIMEOUT_MS", "100")
-                .withEnv("KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS", "0")
-                .withEnv("KAFKA_GROUP_CONSUMER_HEARTBEAT_INTERVAL_MS", "500")
-                .withEnv("KAFKA_GROUP_CONSUMER_MIN_HEARTBEAT_INTERVAL_MS", "50")
-                .withEnv("KAFKA_GROUP_CONSUMER_SESSION_TIMEOUT_MS", "10000")
-                .withEnv("KAFKA_GROUP_CONSUMER_MIN_SESSION_TIMEOUT_MS", "100")
-                .withEnv("KAFKA_TRANSACTION_ABORT_TIMED_OUT_TRANSACTION_CLEANUP_INTERVAL_MS", "500");
+        KafkaContainer container = new KafkaContainer(IMAGE).withEnv(ContainerEnvironment.ofSharedKafka());
         container.start();
         return new ContainerTarget(container);
     }
