@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.zaxxer.hikari.util.DriverDataSource;
 import io.github.kafkatxn.apache.ApacheKafka;
 import io.github.kafkatxn.contract.support.CapturedLog;
+import io.github.kafkatxn.contract.support.ClusterProbe;
 import io.github.kafkatxn.postgres.Postgres;
 import io.github.kafkatxn.processor.Processor;
 import java.io.ByteArrayInputStream;
@@ -22,7 +23,6 @@ import java.util.Properties;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
-import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -254,10 +254,7 @@ class OnPostgresTest extends DatabaseContract {
         Shop.await(() -> permits.availablePermits() == 0 && permits.hasQueuedThreads());
         shop.pool.getHikariPoolMXBean().softEvictConnections();
         shop.valuesUntil(shop.payments, "order" + (shop.applied().size() - 1));
-        shop.admin
-                .listConsumerGroupOffsets(shop.name, new ListConsumerGroupOffsetsOptions().requireStable(true))
-                .all()
-                .get();
+        ClusterProbe.awaitMarkers(shop.admin);
         kafka.stop(1);
         permits.release(100_000);
         kafka.restart(1);

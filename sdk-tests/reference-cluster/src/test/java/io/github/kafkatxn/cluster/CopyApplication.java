@@ -5,8 +5,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -51,19 +53,24 @@ public final class CopyApplication {
                     .get();
             work.feed(count);
             work.copy(protocol, count);
-            // The marker of the last transaction can still be on its way.
-            var stable = new ListConsumerGroupOffsetsOptions().requireStable(true);
-            long committed =
-                    admin
-                            .listConsumerGroupOffsets(GROUP, stable)
-                            .partitionsToOffsetAndMetadata()
-                            .get()
-                            .values()
-                            .stream()
-                            .mapToLong(OffsetAndMetadata::offset)
-                            .sum();
-            return Map.of("copies", work.read(count), "left", count - committed);
+            return Map.of("copies", work.read(count), "left", count - work.committed());
         }
+    }
+
+    /** Unlike an admin client, a consumer waits for the marker of the last transaction. */
+    private long committed() {
+        try (KafkaConsumer<String, String> consumer = consumer("classic")) {
+            return consumer.committed(partitions(consumer, IN)).values().stream()
+                    .filter(Objects::nonNull)
+                    .mapToLong(OffsetAndMetadata::offset)
+                    .sum();
+        }
+    }
+
+    private static Set<TopicPartition> partitions(KafkaConsumer<?, ?> consumer, String topic) {
+        return consumer.partitionsFor(topic).stream()
+                .map(info -> new TopicPartition(topic, info.partition()))
+                .collect(Collectors.toSet());
     }
 
     private void feed(int count) {
@@ -119,9 +126,7 @@ public final class CopyApplication {
     private List<String> read(int count) {
         List<String> values = new ArrayList<>();
         try (KafkaConsumer<String, String> consumer = consumer("classic")) {
-            List<TopicPartition> partitions = consumer.partitionsFor(OUT).stream()
-                    .map(info -> new TopicPartition(OUT, info.partition()))
-                    .toList();
+            Set<TopicPartition> partitions = partitions(consumer, OUT);
             consumer.assign(partitions);
             consumer.seekToBeginning(partitions);
             while (values.size() < count) {
