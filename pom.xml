@@ -58,13 +58,14 @@
 
     <!-- Only the profile "checks" lints the Javadoc. -->
     <javadoc.lint.skip>true</javadoc.lint.skip>
-    <!-- The JUnit tags that Surefire and Failsafe select. The profile "exhaustive" selects the other tests. -->
-    <groups>!exhaustive</groups>
-    <both.levels>any() | none()</both.levels>
+    <!-- The JUnit tags that Surefire and Failsafe select. Each of these tags has a profile of its name. -->
+    <groups>!(exhaustive | nightly | docker)</groups>
+    <all.levels>any() | none()</all.levels>
     <!-- The tests end too soon to benefit from the optimising JIT compiler. -->
     <surefire.jvm>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</surefire.jvm>
     <!-- The first level hardly waits, so more JVMs would only load and compile the same classes again. -->
     <surefire.forks>1</surefire.forks>
+    <surefire.timeout>2400</surefire.timeout>
     <bench.main>io.github.kafkatxn.bench.Bench</bench.main>
   </properties>
 
@@ -276,7 +277,7 @@
             <!-- Starts the longest classes early, so that no JVM runs alone at the end. -->
             <runOrder>reversealphabetical</runOrder>
             <!-- A hung test ends the build with a report instead of holding it for ever. -->
-            <forkedProcessTimeoutInSeconds>2400</forkedProcessTimeoutInSeconds>
+            <forkedProcessTimeoutInSeconds>${surefire.timeout}</forkedProcessTimeoutInSeconds>
             <systemPropertyVariables>
               <org.slf4j.simpleLogger.defaultLogLevel>warn</org.slf4j.simpleLogger.defaultLogLevel>
             </systemPropertyVariables>
@@ -518,7 +519,7 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn -B verify -Pexhaustive: only the tests that "mvn -B verify" leaves out -->
+      <!-- mvn -B verify -Pexhaustive: the second level, without the tests of "mvn -B verify" -->
       <id>exhaustive</id>
       <modules>
         <!-- Moves these modules to the front, which keeps the two busiest apart: examples and contracts. -->
@@ -531,9 +532,24 @@
         <module>sdk-tests/benchmarks</module>
       </modules>
       <properties>
-        <groups>exhaustive</groups>
+        <groups>exhaustive &amp; !(nightly | docker)</groups>
         <!-- These tests mostly wait for brokers, so several JVMs, each with brokers of its own, take much less time. -->
         <surefire.forks>3</surefire.forks>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn -B verify -Pexhaustive,nightly: the second level, and the same tests on the other targets -->
+      <id>nightly</id>
+      <properties>
+        <groups>(exhaustive | nightly) &amp; !docker</groups>
+        <surefire.timeout>5400</surefire.timeout>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn -B verify -Pdocker: only the tests that start containers -->
+      <id>docker</id>
+      <properties>
+        <groups>docker</groups>
       </properties>
     </profile>
     <profile>
@@ -665,7 +681,7 @@
         </property>
       </activation>
       <properties>
-        <groups>${both.levels}</groups>
+        <groups>${all.levels}</groups>
       </properties>
     </profile>
     <profile>
@@ -676,7 +692,7 @@
         </property>
       </activation>
       <properties>
-        <groups>${both.levels}</groups>
+        <groups>${all.levels}</groups>
       </properties>
     </profile>
     <profile>

@@ -13,6 +13,13 @@ jobs:
       fail-fast: false
       matrix:
         include:
+          - name: all targets
+            run: .ci/run --all
+          - name: Testcontainers
+            run: .ci/check-skips mvn -B -Pdocker -pl sdk-tests/contracts,sdk/spring-boot-starter -am verify
+          - name: Java 21
+            java: 21
+            run: .ci/check-skips mvn -B verify
           - name: simulations of the core and the ledger
             run: >-
               mvn -B -pl sdk -am test -Dsurefire.failIfNoSpecifiedTests=false -Dtest=CoreSimulationTest,LedgerSimulationTest
@@ -31,7 +38,10 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          # The last version runs the build. .ci/run finds the other one in JAVA_HOME_25_X64.
+          java-version: |
+            25
+            ${{ matrix.java || 17 }}
           cache: maven
       - run: ${{ matrix.run }}
       - uses: actions/upload-artifact@v4

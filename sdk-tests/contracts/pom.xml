@@ -255,7 +255,7 @@
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
               <test>ProcessorSimulationTest,ShareProcessorSimulationTest</test>
-              <groups>${both.levels}</groups>
+              <groups>${all.levels}</groups>
               <systemPropertyVariables>
                 <simulation.share.rounds>50</simulation.share.rounds>
                 <simulation.share.steps>60</simulation.share.steps>

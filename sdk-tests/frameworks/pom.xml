@@ -23,7 +23,7 @@
 
   <properties>
     <!-- Only the exhaustive level builds these modules, so it runs all their tests. -->
-    <groups>${both.levels}</groups>
+    <groups>${all.levels}</groups>
     <surefire.forks>1</surefire.forks>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>

@@ -166,7 +166,7 @@
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
               <test>SimulationTest</test>
-              <groups>${both.levels}</groups>
+              <groups>${all.levels}</groups>
               <systemPropertyVariables>
                 <simulation.rounds>50</simulation.rounds>
                 <simulation.steps>5000</simulation.steps>
@@ -186,7 +186,7 @@
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
               <test>TransactionVersion*DifferentialTest#*RandomRequests</test>
-              <groups>${both.levels}</groups>
+              <groups>${all.levels}</groups>
               <systemPropertyVariables>
                 <differential.steps>100000</differential.steps>
               </systemPropertyVariables>

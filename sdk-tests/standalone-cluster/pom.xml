@@ -391,7 +391,7 @@
       <!-- Tests the packaged jar with the other minor versions of the client too. -->
       <id>all-clients</id>
       <properties>
-        <groups>${both.levels}</groups>
+        <groups>${all.levels}</groups>
       </properties>
       <build>
         <plugins>

@@ -4,7 +4,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 
 /** Runs the scenarios with {@code transaction.version} 1. */
-@Tag("exhaustive")
+@Tag("nightly")
 class TransactionVersion1DifferentialTest extends TransactionVersionDifferentialTest {
     TransactionVersion1DifferentialTest() throws Exception {
         super(1, List.of("transactions", "offsets", "queries"));

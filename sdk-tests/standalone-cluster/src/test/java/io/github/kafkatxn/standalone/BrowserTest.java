@@ -37,7 +37,7 @@ import org.openqa.selenium.interactions.Actions;
 
 /** Watches the page in a headless Chromium and presses its buttons. Needs {@code chromedriver} in the PATH. */
 @Timeout(180)
-@Tag("exhaustive")
+@Tag("nightly")
 class BrowserTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

@@ -24,6 +24,7 @@ import org.testcontainers.kafka.KafkaContainer;
 class ServiceConnectionTest {
 
     @Test
+    @Tag("docker")
     void aProcessorConnectsToTheContainer() {
         assumeTrue(DockerClientFactory.instance().isDockerAvailable(), "Docker is not available");
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 class DeadLettersTest {
 
     @Nested
-    @Tag("exhaustive")
+    @Tag("nightly")
     @OnCluster(value = REFERENCE, transactionVersion = 1)
     class OnReferenceClusterVersion1 extends DeadLettersContract {}
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 
 /** Runs the contracts on Apache Kafka in a container. Skipped if Docker is not available. */
-@Tag("exhaustive")
+@Tag("docker")
 @OnCluster(CONTAINER)
 class OnContainerTest {
 

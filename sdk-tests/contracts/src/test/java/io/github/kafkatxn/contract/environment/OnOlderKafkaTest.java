@@ -38,7 +38,7 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
  * Runs the contracts on older releases of Apache Kafka, if their jars have been downloaded. Their coordinators accept
  * offsets only by topic name.
  */
-@Tag("exhaustive")
+@Tag("nightly")
 class OnOlderKafkaTest {
 
     @Nested

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A processor runs its transforms on virtual threads, in a process with Java 25 and a single carrier thread. */
 @Timeout(300)
-@Tag("exhaustive")
+@Tag("nightly")
 class VirtualThreadsTest {
     private static final int KEYS = 50;
     private static final int RECORDS = 4 * KEYS;

@@ -22,7 +22,7 @@ class LedgerTest {
     class OnApacheKafka extends LedgerContract {}
 
     @Nested
-    @Tag("exhaustive")
+    @Tag("nightly")
     @OnCluster(value = APACHE_KAFKA, transactionVersion = 1)
     class OnApacheKafkaWithTransactionVersion1 extends LedgerContract {}
 
@@ -37,7 +37,7 @@ class LedgerTest {
 
     /** A processor uses its ledger also if the brokers have KIP-1289. */
     @Nested
-    @Tag("exhaustive")
+    @Tag("nightly")
     @OnCluster(value = REFERENCE, shareVersion = 3)
     class EveryShareProcessorWithKip1289 extends ShareProcessorContract {
         @Override

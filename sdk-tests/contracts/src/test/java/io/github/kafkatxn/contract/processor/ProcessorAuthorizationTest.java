@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 class ProcessorAuthorizationTest {
 
     @Nested
-    @Tag("exhaustive")
+    @Tag("nightly")
     @OnCluster(value = REFERENCE, transactionVersion = 1, acls = true)
     class OnReferenceClusterVersion1 extends ProcessorAuthorizationContract {}
 

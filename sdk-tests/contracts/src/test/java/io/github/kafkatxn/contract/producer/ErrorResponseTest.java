@@ -13,7 +13,7 @@ class ErrorResponseTest {
 
     @Nested
     @TestInstance(Lifecycle.PER_CLASS)
-    @Tag("exhaustive")
+    @Tag("nightly")
     @OnCluster(value = REFERENCE, transactionVersion = 1)
     class UnderTransactionVersion1 extends ErrorResponseContract {}
 

@@ -16,7 +16,7 @@ class ProducerAuthorizationTest {
     private static final String USER = "alice";
 
     @Nested
-    @Tag("exhaustive")
+    @Tag("nightly")
     @OnCluster(value = REFERENCE, transactionVersion = 1, acls = true)
     class OnReferenceClusterVersion1 extends ProducerAuthorizationContract {}
 
@@ -25,7 +25,7 @@ class ProducerAuthorizationTest {
     class OnReferenceClusterVersion2 extends ProducerAuthorizationContract {}
 
     @Nested
-    @Tag("exhaustive")
+    @Tag("nightly")
     @OnCluster(OWN)
     class OnApacheKafkaVersion1 extends ProducerAuthorizationContract {
         @AutoClose

@@ -192,7 +192,7 @@ class ShareLocksTest {
 
     /** Behaves like brokers before Apache Kafka 4.2, which cannot renew acquisition locks. */
     @Nested
-    @Tag("exhaustive")
+    @Tag("nightly")
     @OnCluster(OWN)
     class OnReferenceClusterWithoutRenewal extends ShareLocksContract {
         @AutoClose

@@ -20,7 +20,7 @@ class ShareProcessorTest {
     }
 
     @Nested
-    @Tag("exhaustive")
+    @Tag("nightly")
     @OnCluster(value = REFERENCE, shareVersion = 2)
     class OnReferenceClusterWithoutTheKip extends OnReferenceClusterOfVersion {
         OnReferenceClusterWithoutTheKip() {

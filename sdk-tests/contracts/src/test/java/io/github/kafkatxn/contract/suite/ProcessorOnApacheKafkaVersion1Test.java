@@ -7,6 +7,6 @@ import io.github.kafkatxn.contract.support.OnCluster;
 import org.junit.jupiter.api.Tag;
 
 /** The processor's contracts on Apache Kafka with {@code transaction.version} 1. */
-@Tag("exhaustive")
+@Tag("nightly")
 @OnCluster(value = APACHE_KAFKA, transactionVersion = 1)
 class ProcessorOnApacheKafkaVersion1Test extends ProcessorContracts {}

@@ -7,6 +7,6 @@ import io.github.kafkatxn.contract.support.OnCluster;
 import org.junit.jupiter.api.Tag;
 
 /** The processor's contracts on the reference cluster with {@code transaction.version} 1. */
-@Tag("exhaustive")
+@Tag("nightly")
 @OnCluster(value = REFERENCE, transactionVersion = 1)
 class ProcessorOnReferenceClusterVersion1Test extends ProcessorContracts {}

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 class ProducerOnReferenceClusterTest {
 
     @Nested
-    @Tag("exhaustive")
+    @Tag("nightly")
     @OnCluster(value = REFERENCE, transactionVersion = 1)
     class OnTransactionVersion1 extends ProducerContracts {}
 

@@ -22,7 +22,7 @@ public @interface OnCluster {
         REFERENCE,
         /** The Apache Kafka that all tests of a JVM share. Tag the class {@code exhaustive}. */
         APACHE_KAFKA,
-        /** Apache Kafka in a new container. The tests are skipped if Docker is not available. */
+        /** Apache Kafka in a new container. Tag the class {@code docker}. */
         CONTAINER,
         /** A cluster with other settings. The class starts and closes it, and has it in a {@link KafkaTarget} field. */
         OWN

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 /** Runs {@link ForbiddenTopicContract} with both ways in which a producer sends offsets. */
 class ForbiddenTopicTest {
     @Nested
-    @Tag("exhaustive")
+    @Tag("nightly")
     @OnCluster(value = REFERENCE, transactionVersion = 1, acls = true)
     class OnReferenceClusterVersion1 extends ForbiddenTopicContract {}
 

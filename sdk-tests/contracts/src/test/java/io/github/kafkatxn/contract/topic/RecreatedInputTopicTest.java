@@ -41,8 +41,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RecreatedInputTopicTest {
 
     @Nested
+    @Tag("nightly")
     @OnCluster(value = REFERENCE, transactionVersion = 1)
-    class OnTransactionVersion1 extends OnReferenceCluster {
+    class OnTransactionVersion1 extends OnReferenceCluster {}
+
+    @Nested
+    @OnCluster(value = REFERENCE, transactionVersion = 1)
+    class OnlyOnTransactionVersion1 extends Fixture {
         /**
          * With this version the processor requests the topic id after each transaction. A broker returns a wrong one.
          */
@@ -146,7 +151,20 @@ class RecreatedInputTopicTest {
         }
     }
 
-    abstract static class OnReferenceCluster extends ProcessorFixture {
+    abstract static class Fixture extends ProcessorFixture {
+        FaultRule describedAs(Topics topics, Uuid id, int times) {
+            return cluster()
+                    .faults()
+                    .on(ApiKey.DESCRIBE_TOPIC_PARTITIONS)
+                    .topic(topics.in())
+                    .times(times)
+                    .changeAnswer(
+                            DescribeTopicPartitionsResponseData.class,
+                            answer -> answer.topics().forEach(topic -> topic.setTopicId(id)));
+        }
+    }
+
+    abstract static class OnReferenceCluster extends Fixture {
         /** The new topic has more records than the offset that was committed for the old one. */
         @ParameterizedTest
         @EnumSource
@@ -384,17 +402,6 @@ class RecreatedInputTopicTest {
                             .mapToObj(i -> new ProducerRecord<>(topics.in(), i % partitions, "key", "new" + i))
                             .toList());
             held.forEach(FaultRule::remove);
-        }
-
-        FaultRule describedAs(Topics topics, Uuid id, int times) {
-            return cluster()
-                    .faults()
-                    .on(ApiKey.DESCRIBE_TOPIC_PARTITIONS)
-                    .topic(topics.in())
-                    .times(times)
-                    .changeAnswer(
-                            DescribeTopicPartitionsResponseData.class,
-                            answer -> answer.topics().forEach(topic -> topic.setTopicId(id)));
         }
 
         private void processAll(Topics topics, Protocol protocol) {
