@@ -50,6 +50,11 @@ public final class OffsetRenewal {
         dueAt = now + schedule.afterAssignment.toNanos();
     }
 
+    /** The group may have a later offset than the member knows, so the member must read the stable one again. */
+    public void forget() {
+        offset = null;
+    }
+
     public long dueAt() {
         return dueAt;
     }

@@ -119,7 +119,7 @@ final class CommitInquiry {
         }
         asked = transaction.provingPartitions();
         return asked.isEmpty()
-                ? end(CommitOutcome.TAKEN_OVER)
+                ? end(transaction.onlyRepeats() ? CommitOutcome.UNKNOWN : CommitOutcome.TAKEN_OVER)
                 : move(Stage.ASKING, probed ? new AskProbedBroker(asked) : new Ask(asked));
     }
 

@@ -24,6 +24,11 @@ public final class InputView extends CoreView {
         return core.reading;
     }
 
+    /** {@return which offsets of a consumer group the lane commits again} */
+    public Renewals renewals() {
+        return core.renewals;
+    }
+
     /** The group has no valid offset, so the lane begins to read here. It commits the offset even without a record. */
     public void startAt(PartitionQueue queue, long offset, long now) {
         queue.startAt(offset, now);
@@ -145,6 +150,7 @@ public final class InputView extends CoreView {
     /** Starts no more transforms for these partitions, and commits their outputs without delay. */
     public void leave(Collection<PartitionQueue> queues) {
         queues.stream().filter(queue -> !isLost(queue)).forEach(queue -> queue.ownership = Ownership.LEAVING);
+        queues.forEach(core.renewals::end);
         core.scheduler.retainActive();
         core.retries.retainOwned();
         core.outages.retainOwned();

@@ -25,6 +25,7 @@ public final class LaneCore {
     final AcquisitionRoom room;
     final SurplusRecords surplus;
     final Reading reading = new Reading(this);
+    final Renewals renewals = new Renewals(this);
     Phase phase = Phase.RUNNING;
     boolean paused;
     long changes;
@@ -46,7 +47,7 @@ public final class LaneCore {
         // A transaction takes at most half of the records, so that the lane can fetch meanwhile.
         this.pace = new Pace(settings, memory.maxRecords / 2);
         this.interval = new CommitInterval(settings, memory);
-        this.turns = new Turns(partitions, memory, pace, interval, quota, random);
+        this.turns = new Turns(partitions, memory, pace, interval, quota, renewals, random);
         this.acquisitions = new AcquisitionSize(settings.workers(), heap);
         this.room = new AcquisitionRoom(partitions, settings.workers(), acquisitions);
         this.surplus = new SurplusRecords(partitions, settings.workers(), room);

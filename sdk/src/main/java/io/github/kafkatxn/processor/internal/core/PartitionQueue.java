@@ -180,6 +180,11 @@ public final class PartitionQueue {
         return ownership == Ownership.OWNED && state.startsTransforms();
     }
 
+    /** {@return whether the offset of the group is valid, and no transaction or reset is about to replace it} */
+    boolean hasSettledOffset() {
+        return state.hasValidOffset() && start == null && !isInCommit();
+    }
+
     boolean isInCommit() {
         return offsetsInCommit[0] >= 0 || offsetsInCommit[1] >= 0;
     }
@@ -229,9 +234,12 @@ public final class PartitionQueue {
         return (ownership == Ownership.LEAVING || (start != null && rules.usesDatabase())) && mustCommit();
     }
 
-    void offsetCommitted(OffsetAndMetadata offset) {
+    /** A repeated offset is older than a reset that has begun during its commit. */
+    void offsetCommitted(OffsetAndMetadata offset, boolean repeated) {
         committed = offset.offset();
-        start = null;
+        if (!repeated) {
+            start = null;
+        }
     }
 
     void recordCommitted(BufferedRecord record, long now) {

@@ -102,6 +102,11 @@ final class ReadState {
         return denial != null ? denial : pause != null ? pause : atRecord;
     }
 
+    /** {@return whether the offset of the group belongs to the current log, and the brokers would accept it} */
+    boolean hasValidOffset() {
+        return (stage == Stage.READING || stage == Stage.REWINDING) && !idInDoubt && denial == null;
+    }
+
     boolean mayFetch() {
         return stage == Stage.READING && hold() == null;
     }

@@ -57,6 +57,7 @@ public final class Reading {
     /** The lane has asked for the ids of some topics. It asks again for those without an answer. */
     public void described(Set<String> asked, Set<String> answered) {
         ofTopics(asked).forEach(queue -> queue.state.idInDoubt = !answered.contains(queue.partition.topic()));
+        core.changes++;
     }
 
     /** The lane has set the position of the consumer. */

@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor.internal.core;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,9 @@ public final class TransactionContents {
 
     /** Empty until the transaction accepts no more records. */
     final Map<PartitionQueue, OffsetAndMetadata> offsets = new LinkedHashMap<>();
+
+    /** The partitions whose {@link #offsets} are only {@link Renewals}. */
+    final Set<PartitionQueue> repeated = new HashSet<>();
 
     /** The transaction accepts no more records. */
     boolean complete;
@@ -94,6 +98,11 @@ public final class TransactionContents {
         return Collections.unmodifiableMap(offsets);
     }
 
+    /** {@return whether the group has the same offsets, however this transaction ends} */
+    boolean onlyRepeats() {
+        return repeated.size() == offsets.size();
+    }
+
     /** {@return whether half of the transaction timeout has passed} */
     public boolean isOld(long now) {
         return now - begunAt > timeout / 2;
@@ -106,11 +115,12 @@ public final class TransactionContents {
 
     /**
      * {@return the partitions whose committed offsets can show how this transaction has ended} A partition without
-     * records may have had the same offset before. The new owner of a lost partition may commit the same offset.
+     * records may have had the same offset before, and one with a repeated offset has had it. The new owner of a lost
+     * partition may commit the same offset.
      */
     List<PartitionQueue> provingPartitions() {
         return partitions().stream()
-                .filter(queue -> queue.ownership != Ownership.LOST)
+                .filter(queue -> queue.ownership != Ownership.LOST && !repeated.contains(queue))
                 .toList();
     }
 

@@ -31,6 +31,7 @@ final class Turns {
     private final RandomGenerator random;
     private final CommitInterval interval;
     private final QuotaEstimate quota;
+    private final Renewals renewals;
     private final TurnState[] producers = {TurnState.IDLE, TurnState.IDLE};
     private final Packing[] packings = {Packing.ORDINARY, Packing.ORDINARY};
     private int turn;
@@ -48,8 +49,10 @@ final class Turns {
             Pace pace,
             CommitInterval interval,
             QuotaEstimate quota,
+            Renewals renewals,
             RandomGenerator random) {
         this.quota = quota;
+        this.renewals = renewals;
         this.random = random;
         this.partitions = partitions;
         this.memory = memory;
@@ -60,6 +63,7 @@ final class Turns {
     long turnAt(int producer) {
         long needed = Times.NEVER;
         if (producer == turn) {
+            needed = renewals.needsTransactionAt();
             for (PartitionQueue queue : partitions) {
                 needed = Math.min(needed, queue.needsTransactionAt());
             }
@@ -200,6 +204,7 @@ final class Turns {
     private void fixOffsets(TransactionContents transaction, long now) {
         transaction.last.forEach((queue, record) -> transaction.offsets.put(queue, distinctOffsetAfter(record)));
         partitions.forEach(queue -> transaction.offsets.computeIfAbsent(queue, this::distinctOffsetWithoutRecord));
+        renewals.addTo(transaction, now);
         transaction.offsets.forEach((queue, offset) -> queue.offsetsInCommit[transaction.producer] = offset.offset());
         // A commit of positions alone must not delay the next record.
         if (!transaction.records.isEmpty()) {
@@ -244,12 +249,16 @@ final class Turns {
             record.queue.recordCommitted(record, now);
             memory.addOutputs(record.queue, -record.result.bytes());
         }
-        transaction.offsets.forEach(PartitionQueue::offsetCommitted);
+        transaction.offsets.forEach((queue, offset) -> {
+            queue.offsetCommitted(offset, transaction.repeated.contains(queue));
+            renewals.committed(queue, offset, now);
+        });
         pace.committed(transaction, now);
     }
 
     void notCommitted(int producer, long retryAt) {
         requirePreviousEnded(producer);
+        renewals.notCommitted(producer, retryAt);
         move(producer, TurnState.IDLE);
         // The other producer may have set a later time, because its transaction failed first.
         notBefore = Math.max(notBefore, retryAt);

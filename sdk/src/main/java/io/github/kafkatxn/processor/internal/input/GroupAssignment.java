@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.internal.group.RenewalSchedules;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
@@ -176,7 +177,10 @@ final class GroupAssignment implements ConsumerRebalanceListener {
             PartitionRules rules = lane.settings.rules(partition.topic());
             PartitionQueue queue = new PartitionQueue(partition, id, rules);
             queues.put(partition, queue);
-            shared.tell(core -> core.assigned(queue));
+            shared.tell(core -> {
+                core.assigned(queue);
+                core.renewals().begin(queue, RenewalSchedules.of(lane.settings.groupId), lane.now());
+            });
         }
     }
 }

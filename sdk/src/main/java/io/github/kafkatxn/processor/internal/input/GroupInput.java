@@ -69,6 +69,7 @@ public final class GroupInput implements Input {
     private final RetryPartitions retries;
     private final MatchedRecords matches;
     private final DeniedTopics denied;
+    private final RenewalQuestions renewals;
     private final HoldReports holds;
     private final GroupCommits commits;
 
@@ -105,6 +106,7 @@ public final class GroupInput implements Input {
         this.positions = new GroupPositions(lane, shared, cluster, detector, member, assignment, firstStarts);
         this.matches = new MatchedRecords(lane);
         this.denied = new DeniedTopics(lane, shared, cluster);
+        this.renewals = new RenewalQuestions(lane, shared, cluster);
         this.holds = new HoldReports(lane);
         this.retries = new RetryPartitions(
                 lane, shared, new FormerGroupQueries(lane.settings.retryOwnership, cluster, lane.clock));
@@ -158,6 +160,7 @@ public final class GroupInput implements Input {
         try {
             retries.update();
             denied.update();
+            renewals.update();
             holds.report(shared.ask(core -> core.reading().heldPartitions()));
             boolean searching = positions.update();
             return pauseFullPartitions() ? Duration.ZERO : searching ? SHORT_POLL : POLL;

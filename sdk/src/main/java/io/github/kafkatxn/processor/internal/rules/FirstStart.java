@@ -42,7 +42,7 @@ public record FirstStart(int partitions) {
 
     /** {@return the offset as the lane must commit it} */
     public OffsetAndMetadata mark(OffsetAndMetadata offset) {
-        return partitions == 0
+        return partitions == 0 || METADATA.matcher(offset.metadata()).matches()
                 ? offset
                 : new OffsetAndMetadata(
                         offset.offset(), offset.leaderEpoch(), (offset.metadata() + " " + PREFIX + partitions).strip());

@@ -43,4 +43,12 @@ class FirstStartTest {
     void onlyTheFirstStartSkipsExistingRecords(int partition, long before, long start) {
         assertThat(new FirstStart(3).startOffset(partition, before, 10, 20)).isEqualTo(start);
     }
+
+    @Test
+    void aRepeatedOffsetKeepsItsMetadata() {
+        FirstStart start = new FirstStart(3);
+        OffsetAndMetadata committed = start.mark(new OffsetAndMetadata(5));
+
+        assertThat(start.mark(committed)).isEqualTo(committed);
+    }
 }

@@ -87,6 +87,24 @@ final class LaneSimulation {
             lane.ledger.holds.resumeAll();
         }
         finish();
+        if (!world.shape.shareGroup()) {
+            awaitRenewals();
+        }
+    }
+
+    /** No record arrives any more, and yet the lanes commit each offset again. */
+    private void awaitRenewals() {
+        world.now += world.renewals.afterCommit().toNanos();
+        long due = world.now;
+        while (broker.logs.stream().anyMatch(log -> log.committedAt < due)) {
+            Promise.LASTING_OFFSETS.check(
+                    world.now - due < Duration.ofMinutes(10).toNanos(),
+                    "an offset was not committed again",
+                    world.renewals);
+            // Most of this time is the wait after an assignment.
+            world.now += world.renewals.afterAssignment().toNanos() / 2_000;
+            step();
+        }
     }
 
     private void runOrdinaryDay() {
@@ -99,6 +117,7 @@ final class LaneSimulation {
     private void finish() {
         while (!broker.hasNoLag()
                 || !lanes.stream().allMatch(lane -> lane.core.status().isEmpty())
+                || !lanes.stream().flatMap(lane -> lane.producers.stream()).allMatch(SimulatedProducer::isIdle)
                 || !cluster.coordinator().hasWrittenAllMarkers()) {
             Promise.PROGRESS.check(steps < STEPS_TO_FINISH, "the lane has not finished after the last fault", steps);
             step();

@@ -137,6 +137,15 @@ final class ModelBroker {
         /** The metadata of the committed offset. */
         String metadata = "";
 
+        long committedAt;
+
+        /** Only the mark of the first start may differ. */
+        boolean isRepeatedBy(OffsetAndMetadata offset) {
+            String mark = " ?kafkatxn.first-start.*";
+            return offset.offset() == committed
+                    && offset.metadata().replaceAll(mark, "").equals(metadata.replaceAll(mark, ""));
+        }
+
         boolean isInput() {
             return partition.topic().equals(World.INPUT);
         }
@@ -313,6 +322,13 @@ final class ModelBroker {
         List<Entry> inputs = new ArrayList<>(txn.acknowledged);
         txn.offsets.forEach((log, committed) -> {
             long offset = committed.offset();
+            log.committedAt = world.now;
+            Promise.SAFE_OFFSETS.check(
+                    offset >= log.committed || log.isTruncated, "the committed offset falls", log.partition);
+            if (log.isTruncated && log.isRepeatedBy(committed)) {
+                // The lane has not noticed the truncation yet.
+                return;
+            }
             Promise.SAFE_OFFSETS.check(
                     offset >= log.processed && offset <= log.end, "the offset is out of range", offset);
             inputs.addAll(log.entries.subMap(log.processed, offset).values());

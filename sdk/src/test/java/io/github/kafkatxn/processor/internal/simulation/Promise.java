@@ -12,6 +12,8 @@ enum Promise {
     ORDER_OF_TRANSACTIONS,
     /** An offset is committed only with the outputs of all earlier records, and only by the owner of the partition. */
     SAFE_OFFSETS,
+    /** The owner of a quiet partition commits its offset again, long before it can expire. */
+    LASTING_OFFSETS,
     /** A failed transform causes no abort, and a graceful stop or rebalance commits the finished work. */
     NO_WASTED_WORK,
     /** A waiting record blocks only its own partition. */

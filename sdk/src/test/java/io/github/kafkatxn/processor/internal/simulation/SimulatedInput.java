@@ -16,7 +16,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 
 /** Acts as the thread of the lane: it polls, and follows the group. */
-record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger ledger) {
+record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger ledger, SimulatedRenewals renewals) {
     void poll() {
         if (!cluster.group().members.containsKey(ledger.member) && !world.fault(90)) {
             world.note("joins again", ledger.lane);
@@ -31,6 +31,7 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
             acquire(log);
             return;
         }
+        renewals.step();
         Assignment assignment =
                 ledger.owned.stream().filter(each -> each.log == log).findAny().orElse(null);
         if (assignment == null) {
@@ -78,6 +79,7 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
         world.note("assigned to " + ledger.lane, log.partition);
         cluster.group().assign(log, ledger.member);
         Assignment assignment = ledger.assign(log);
+        core.input().renewals().begin(assignment.queue, world.renewals, world.now);
         if (ledger.firstStart == null) {
             ledger.firstStart = cluster.broker().firstStart();
         }

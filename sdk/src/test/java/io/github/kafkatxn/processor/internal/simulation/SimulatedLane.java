@@ -22,7 +22,8 @@ final class SimulatedLane {
         this.cluster = cluster;
         this.core = new LaneCore(world.settings, World.HEAP, world.throttle, world.random.split());
         this.ledger = new Ledger(world, core, cluster.group());
-        this.input = new SimulatedInput(world, cluster, core, ledger);
+        this.input =
+                new SimulatedInput(world, cluster, core, ledger, new SimulatedRenewals(world, cluster, core, ledger));
         FailureRules failures = new FailureRules(maxAttempts, true, thrown -> false);
         this.workers = Stream.generate(() -> new SimulatedWorker(world, core, ledger, failures))
                 .limit(world.settings.workers())

@@ -90,6 +90,10 @@ final class SimulatedProducer {
         }
     }
 
+    boolean isIdle() {
+        return run == null;
+    }
+
     void checkState() {
         Promise.PROGRESS.check(
                 run != null || !sleeps() || core.producers().turnAt(number) >= sleepsUntil,

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.simulation;
 
+import io.github.kafkatxn.internal.group.OffsetRenewal;
 import io.github.kafkatxn.processor.TransformOrder;
 import io.github.kafkatxn.processor.internal.core.CoreSettings;
 import io.github.kafkatxn.processor.internal.core.PartitionRules;
@@ -49,6 +50,7 @@ final class World {
     final SplittableRandom random;
     final CoreSettings settings;
     final boolean distant;
+    final OffsetRenewal.Schedule renewals;
 
     /** The retry topics in their order, with their delays. */
     final Map<String, Duration> retryTopics = new LinkedHashMap<>();
@@ -86,6 +88,9 @@ final class World {
         // Each shape has other runs with the same seeds.
         this.random = new SplittableRandom(31 * seed + shape.toString().hashCode());
         this.distant = chance(60);
+        this.renewals = chance(50)
+                ? OffsetRenewal.Schedule.DEFAULT
+                : new OffsetRenewal.Schedule(Duration.ofMillis(oneOf(20, 300)), Duration.ofMillis(oneOf(500, 5_000)));
         this.hasReplayTopic = chance(50);
         for (int steps = shape.shareGroup() ? 0 : oneOf(0, 1, 2); retryTopics.size() < steps; ) {
             retryTopics.put("retry-" + (retryTopics.size() + 1), Duration.ofMillis(oneOf(0, 300, 5_000)));
