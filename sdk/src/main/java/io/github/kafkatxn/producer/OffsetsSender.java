@@ -68,11 +68,12 @@ final class OffsetsSender {
     }
 
     /**
-     * Sends the offsets and waits for the response. Without {@link #hasOwnConnection}, the caller must flush before.
+     * Sends the offsets and waits for the response.
      *
      * @param offsets at least one
      * @param group the consumer's group metadata
      * @param topicIds the ids of the topics, as far as the caller knows them
+     * @param flush waits for the records of the transaction, and throws if one has failed
      * @param deadline when to give up
      * @return the kind of request that was used
      * @throws RuntimeException the error of the client or the broker
@@ -81,12 +82,13 @@ final class OffsetsSender {
             Map<TopicPartition, OffsetAndMetadata> offsets,
             ConsumerGroupMetadata group,
             Map<String, Uuid> topicIds,
+            Runnable flush,
             Deadline deadline) {
         sentByClient = true;
         check(group);
         offsets.forEach(OffsetsSender::checkLength);
         try {
-            OffsetsPath path = choose(offsets, group, topicIds, deadline);
+            OffsetsPath path = choose(offsets, group, topicIds, flush, deadline);
             LOG.debug("{}: sent offsets {} of {}: {}", settings.transactionalId(), offsets, group, path);
             return path;
         } catch (RuntimeException e) {
@@ -105,6 +107,7 @@ final class OffsetsSender {
             Map<TopicPartition, OffsetAndMetadata> offsets,
             ConsumerGroupMetadata group,
             Map<String, Uuid> topicIds,
+            Runnable flush,
             Deadline deadline) {
         if (internals.isPresent()) {
             ProducerInternals known = internals.get();
@@ -116,7 +119,7 @@ final class OffsetsSender {
                         // block read_committed consumers until its timeout.
                         wire.get().checkMetadata(offsets, group.groupId(), deadline.within(settings.maxBlock()));
                     }
-                    sendByClient(offsets, group, deadline);
+                    sendByClient(offsets, group, flush, deadline);
                     return OffsetsPath.TRANSACTION_VERSION_1;
                 }
                 sentByClient = false;
@@ -127,7 +130,7 @@ final class OffsetsSender {
                 sentByClient = true;
             }
         }
-        sendByClient(offsets, group, deadline);
+        sendByClient(offsets, group, flush, deadline);
         return OffsetsPath.UNKNOWN_CLIENT;
     }
 
@@ -157,8 +160,13 @@ final class OffsetsSender {
         };
     }
 
+    /** If a record fails meanwhile, KafkaProducer keeps its unsent offsets, and a later transaction commits them. */
     private void sendByClient(
-            Map<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata group, Deadline deadline) {
+            Map<TopicPartition, OffsetAndMetadata> offsets,
+            ConsumerGroupMetadata group,
+            Runnable flush,
+            Deadline deadline) {
+        flush.run();
         RuntimeException refusedBy = calls.once(
                 Operation.SEND_OFFSETS,
                 deadline,

@@ -46,11 +46,11 @@ final class RebalanceRetry {
         this.deadline = deadline;
     }
 
-    OffsetsPath send(Map<String, Uuid> topicIds) {
+    OffsetsPath send(Map<String, Uuid> topicIds, Runnable flush) {
         ConsumerGroupMetadata group = presentGroup();
         while (true) {
             try {
-                OffsetsPath path = core.offsets.send(offsets, group, topicIds, deadline);
+                OffsetsPath path = core.offsets.send(offsets, group, topicIds, flush, deadline);
                 // A member that joins again with the same epoch may have read the old offsets before the coordinator
                 // received the new ones. It then processes the same records again.
                 presentGroup();

@@ -57,7 +57,11 @@ final class TransactionInputs<K, V> {
 
     TxnResult<Map<TopicPartition, OffsetAndMetadata>> offsets(
             Map<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata group, Map<String, Uuid> topicIds) {
-        return offsets(offsets, topicIds, true, (copy, ids, deadline) -> core.offsets.send(copy, group, ids, deadline));
+        return offsets(
+                offsets,
+                topicIds,
+                true,
+                (copy, ids, deadline) -> core.offsets.send(copy, group, ids, () -> flushOrThrow(deadline), deadline));
     }
 
     TxnResult<Map<TopicPartition, OffsetAndMetadata>> offsets(
@@ -69,7 +73,8 @@ final class TransactionInputs<K, V> {
                 offsets,
                 topicIds,
                 flush,
-                (copy, ids, deadline) -> new RebalanceRetry(core, group, copy, deadline).send(ids));
+                (copy, ids, deadline) ->
+                        new RebalanceRetry(core, group, copy, deadline).send(ids, () -> flushOrThrow(deadline)));
     }
 
     private TxnResult<Map<TopicPartition, OffsetAndMetadata>> offsets(
@@ -96,6 +101,9 @@ final class TransactionInputs<K, V> {
         }
         RuntimeException exception =
                 failure(Operation.SEND_OFFSETS, () -> offsetsPath = call.send(copy, ids, deadline));
+        if (exception instanceof UndeliveredException) {
+            return TxnResult.failure(transaction.failure().orElseThrow());
+        }
         if (exception != null) {
             end.offsetsFailed(exception);
             TxnError error = error(Operation.SEND_OFFSETS, exception);
@@ -103,6 +111,17 @@ final class TransactionInputs<K, V> {
         }
         offsetsPath().ifPresent(core.listeners::offsets);
         return TxnResult.success(copy);
+    }
+
+    private void flushOrThrow(Deadline deadline) {
+        if (transaction.flush(deadline) != null) {
+            throw new UndeliveredException();
+        }
+    }
+
+    /** Ends an {@link OffsetsCall}. The transaction already has the failure of its record. */
+    private static final class UndeliveredException extends RuntimeException {
+        private static final long serialVersionUID = 1;
     }
 
     TxnResult<ShareAcknowledgements> acknowledgements(

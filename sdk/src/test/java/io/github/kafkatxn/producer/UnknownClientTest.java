@@ -48,7 +48,11 @@ class UnknownClientTest {
             client.initTransactions();
             client.beginTransaction();
             OffsetsPath path = sender.send(
-                    OFFSETS, new ConsumerGroupMetadata("group"), Map.of(), Deadline.in(Duration.ofSeconds(1)));
+                    OFFSETS,
+                    new ConsumerGroupMetadata("group"),
+                    Map.of(),
+                    client::flush,
+                    Deadline.in(Duration.ofSeconds(1)));
             client.commitTransaction();
 
             assertThat(client.consumerGroupOffsetsHistory()).containsExactly(Map.of("group", OFFSETS));

@@ -14,12 +14,16 @@ import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigData;
 import org.apache.kafka.common.config.provider.ConfigProvider;
@@ -96,6 +100,34 @@ class UnknownNetworkClientTest {
             kafka.faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().answerWith(Errors.COORDINATOR_LOAD_IN_PROGRESS);
 
             assertThat(producer.init().error().orElseThrow().description()).contains("init failed");
+        }
+    }
+
+    /** After a failed record, KafkaProducer keeps its unsent offsets, and adds them to a later transaction. */
+    @Test
+    @SuppressWarnings("removal") // The only constructor of ConsumerGroupMetadata for applications.
+    void kafkaProducerReceivesOffsetsOnlyAfterTheRecordsAreDelivered() {
+        var group = new ConsumerGroupMetadata("group");
+        var aborted = Map.of(new TopicPartition("in", 0), new OffsetAndMetadata(5));
+        var later = Map.of(new TopicPartition("other", 0), new OffsetAndMetadata(1));
+        try (var kafka = ReferenceCluster.start();
+                var producer = producer(settings(kafka).property("linger.ms", 1_000));
+                var admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()))) {
+            kafka.createTopics("in", "other", "out");
+            kafka.faults().on(ApiKey.PRODUCE).once().answerWith(Errors.INVALID_RECORD);
+            var ready = producer.init().orElseThrow();
+            var transaction = ready.beginTransaction().orElseThrow();
+            var delivery = transaction.send(new ProducerRecord<>("out", "invalid"));
+
+            var result = transaction.sendOffsetsWithoutFlush(aborted, () -> Optional.of(group), Map.of());
+
+            assertThat(delivery).isDone();
+            assertThat(result.error()).map(TxnError::operation).contains(Operation.SEND);
+            transaction.abort().orElseThrow();
+            var next = ready.beginTransaction().orElseThrow();
+            next.sendOffsetsToTransaction(later, group).orElseThrow();
+            next.commit().orElseThrow();
+            assertThat(ClusterProbe.committedOffsets(admin, "group")).isEqualTo(later);
         }
     }
 
