@@ -122,6 +122,10 @@ public final class Topic<K, V> {
      * topic that this processor reads. It also skips the state of that group's dead letters. So do not use the rule if
      * an application forwards dead letters with their headers to another input topic.
      *
+     * <p>It knows the headers of this library and the default ones of spring-kafka. Each lane warns once for a topic
+     * whose moved records still reach the transform. These have another original topic, or spring-kafka has moved them
+     * for this group.
+     *
      * @return a new pattern; this one does not change
      * @throws IllegalStateException if this is no {@linkplain #matching pattern}
      */

@@ -2,6 +2,7 @@ package io.github.kafkatxn.contract.topic;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,14 +26,20 @@ import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.processor.WaitReason;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.lang.management.ManagementFactory;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerInterceptor;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.Serdes;
@@ -41,6 +48,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** One topic of a pattern is paused, deleted, or has records that are no inputs. The others must not notice. */
 @OnCluster(REFERENCE)
@@ -86,6 +94,67 @@ class NeighbourTopicsTest extends ProcessorFixture {
         processor.resume(b);
         awaitOutputs(processor, "a1", "b1");
         eventually("the end of the hold").until(() -> held("paused") == 0);
+    }
+
+    /** A busy machine only lowers the share of the time in which a thread runs. */
+    @Test
+    @Tag("exhaustive")
+    void theLaneRestsWhileItsConsumerHasFetchedRecordsOfAPausedTopic() {
+        send(b, "b1", "b2", "b3");
+        CompletableFuture<ExactlyOnceProcessor> self = new CompletableFuture<>();
+        CompletableFuture<Void> firstPoll = new CompletableFuture<>();
+        var paused = firstPoll.thenRun(() -> self.join().pause(b));
+        ExactlyOnceProcessor processor = create(settings(topics, Protocol.CONSUMER)
+                .consumerProperty("max.poll.records", 1)
+                .consumerProperty("interceptor.classes", FirstPoll.class.getName())
+                .consumerProperty(FirstPoll.FUTURE, firstPoll)
+                .on(tenants, topics.copy()));
+        self.complete(processor);
+        processor.start();
+        whileRunning(processor, paused::isDone);
+
+        eventually("a second in which the lane uses less than 5 % of a core").until(() -> {
+            Duration before = cpuTimeOfLanes();
+            takeTime(Duration.ofSeconds(1));
+            return cpuTimeOfLanes().minus(before).toMillis() < 50;
+        });
+
+        send(a, "a1");
+        awaitOutputs(processor, "a1");
+        processor.resume(b);
+        awaitOutputs(processor, "a1", "b1", "b2", "b3");
+    }
+
+    /** Completes a future during the first poll that returns records. */
+    public static final class FirstPoll implements ConsumerInterceptor<byte[], byte[]> {
+        static final String FUTURE = "first.poll.future";
+
+        private CompletableFuture<?> future;
+
+        @Override
+        public void configure(Map<String, ?> properties) {
+            future = (CompletableFuture<?>) properties.get(FUTURE);
+        }
+
+        @Override
+        public ConsumerRecords<byte[], byte[]> onConsume(ConsumerRecords<byte[], byte[]> records) {
+            future.complete(null);
+            return records;
+        }
+
+        @Override
+        public void onCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {}
+
+        @Override
+        public void close() {}
+    }
+
+    private static Duration cpuTimeOfLanes() {
+        return Duration.ofNanos(Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().startsWith("kafka-txn-lane"))
+                .map(thread -> ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId()))
+                .reduce(Long::sum)
+                .orElseThrow());
     }
 
     @ParameterizedTest
@@ -155,6 +224,48 @@ class NeighbourTopicsTest extends ProcessorFixture {
                     .asString()
                     .contains(prefix + "retry-0", a);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"kafka_dlt-original-topic", "kafka_original-topic"})
+    void aPatternSkipsTheRecordsThatSpringKafkaHasMoved(String header) {
+        var withoutGroup = new ProducerRecord<>(b, "key", "without a group");
+        withoutGroup.headers().add(header, a.getBytes(UTF_8));
+        var movedTwice = movedBySpring("moved twice", header, a, "shipping");
+        movedTwice.headers().add(header, b.getBytes(UTF_8));
+        append(topics, List.of(withoutGroup, movedTwice, movedBySpring("copied back", header, b, "shipping")));
+
+        awaitOutputs(start(copying(Kind.RECORD, tenants.skipMovedRecords())), "copied back");
+    }
+
+    /** A group that has migrated from spring-kafka has passed the originals of its retries. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void movedRecordsWhoseOriginalsDoNotArrivePassWithOneWarning(boolean ofThisGroup) {
+        String original = ofThisGroup ? a : "returns";
+        append(
+                topics,
+                Stream.of("b1", "b2")
+                        .map(value -> movedBySpring(
+                                value, "kafka_original-topic", original, ofThisGroup ? topics.group() : "shipping"))
+                        .toList());
+
+        try (CapturedLog log = new CapturedLog()) {
+            awaitOutputs(start(copying(Kind.RECORD, tenants.skipMovedRecords())), "b1", "b2");
+
+            assertThat(log.lines("in spite of skipMovedRecords()"))
+                    .singleElement()
+                    .asString()
+                    .contains(b + "-0", original);
+        }
+    }
+
+    private ProducerRecord<String, String> movedBySpring(String value, String header, String from, String group) {
+        var record = new ProducerRecord<>(b, "key", value);
+        record.headers()
+                .add(header, from.getBytes(UTF_8))
+                .add("kafka_dlt-original-consumer-group", group.getBytes(UTF_8));
+        return record;
     }
 
     private void failInAnotherService() {

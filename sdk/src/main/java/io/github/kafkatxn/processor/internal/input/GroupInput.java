@@ -76,6 +76,7 @@ public final class GroupInput implements Input {
     private final FencingCounter fencings;
     private final GroupLag lag;
     private final PollLimit limit;
+    private final PollWait waiting;
     private final Disconnects disconnects;
     private final IdlePositions idlePositions;
     private long failingSince;
@@ -104,13 +105,14 @@ public final class GroupInput implements Input {
         this.assignment = new GroupAssignment(lane, shared, cluster, detector, member, idlePositions, workers);
         FirstStarts firstStarts = new FirstStarts(lane.settings, cluster);
         this.positions = new GroupPositions(lane, shared, cluster, detector, member, assignment, firstStarts);
-        this.matches = new MatchedRecords(lane);
+        this.matches = new MatchedRecords(lane, cluster.sweep());
         this.denied = new DeniedTopics(lane, shared, cluster);
         this.renewals = new RenewalQuestions(lane, shared, cluster);
         this.holds = new HoldReports(lane);
         this.retries = new RetryPartitions(
                 lane, shared, new FormerGroupQueries(lane.settings.retryOwnership, cluster, lane.clock));
         this.limit = new PollLimit(lane.settings);
+        this.waiting = new PollWait(lane);
         this.disconnects = new Disconnects(onDisconnect);
         this.commits = new GroupCommits(lane, shared, cluster, detector, firstStarts, denied, member::metadata);
         cluster.sweep().onForget(topic -> shared.tell(core -> core.forgetTopic(topic)));
@@ -177,11 +179,11 @@ public final class GroupInput implements Input {
         LOG.debug("{}: the next poll will report a lost partition", lane, e);
     }
 
-    private void read(Duration timeout) {
+    private void read(Duration timeout) throws InterruptedException {
         try {
             long maxBytes = shared.ask(InputView::pollBytes);
             limit.beforePoll(maxBytes);
-            ConsumerRecords<byte[], byte[]> polled = member.consumer().poll(timeout);
+            ConsumerRecords<byte[], byte[]> polled = waiting.poll(member.consumer(), timeout);
             boolean mayHaveMore = limit.wasReached(polled);
             limit.afterPoll(polled, maxBytes);
             disconnects.check();
@@ -249,6 +251,7 @@ public final class GroupInput implements Input {
                 full.add(partition);
             }
         });
+        waiting.paused(full);
         Set<TopicPartition> paused = member.consumer().paused();
         Set<TopicPartition> toPause = new HashSet<>(full);
         toPause.removeAll(paused);

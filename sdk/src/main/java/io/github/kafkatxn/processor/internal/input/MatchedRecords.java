@@ -1,15 +1,17 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.processor.internal.cluster.DeletedTopicSweep;
 import io.github.kafkatxn.processor.internal.core.Admission;
 import io.github.kafkatxn.processor.internal.core.Hold;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.core.Ruling;
-import io.github.kafkatxn.processor.internal.rules.RetryOwnership;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.MovedRecord;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.slf4j.Logger;
 
@@ -25,10 +27,14 @@ final class MatchedRecords {
 
     private final WarningLimiter warnings = new WarningLimiter();
 
+    /** The topics about whose passing records the lane has warned. Another thread removes deleted ones. */
+    private final Set<String> passing = ConcurrentHashMap.newKeySet();
+
     private final LaneContext lane;
 
-    MatchedRecords(LaneContext lane) {
+    MatchedRecords(LaneContext lane, DeletedTopicSweep sweep) {
         this.lane = lane;
+        sweep.onForget(passing::remove);
     }
 
     void add(Admission admission, Admission.Polled polled) {
@@ -70,31 +76,42 @@ final class MatchedRecords {
 
     /** Reports a record of another group that repeats an input, or that is no message at all. */
     private boolean isInput(PartitionQueue queue, ConsumerRecord<byte[], byte[]> record, MovedRecord moved) {
+        boolean skips = lane.settings.inputs.skipsMovedRecords(record.topic());
         if (!moved.isRedundant(lane.settings)) {
+            if (skips && passing.add(record.topic())) {
+                LOG.warn(
+                        "{}: the transform receives {} offset {} and similar records in spite of skipMovedRecords(): {}"
+                                + " has moved it from the topic {}, and this processor will not read its original. Unless"
+                                + " you want such records, exclude their topic from the pattern",
+                        lane,
+                        queue,
+                        record.offset(),
+                        moved.writer(),
+                        moved.topic());
+            }
             return true;
         }
-        boolean skips = lane.settings.inputs.skipsMovedRecords(record.topic());
         if (warnings.allows(record.topic(), lane.now())) {
             String kind = moved.topic() == null
                     ? "the state of dead letters"
                     : "a retry, a replay or a dead letter from the input topic " + moved.topic();
             if (skips) {
                 LOG.info(
-                        "{}: skipping {} offset {} and similar records. The group {} has written it as {}",
+                        "{}: skipping {} offset {} and similar records, because {} has written it as {}",
                         lane,
                         queue,
                         record.offset(),
-                        RetryOwnership.printable(moved.group()),
+                        moved.writer(),
                         kind);
             } else {
                 LOG.warn(
-                        "{}: {} offset {} matches a pattern, but the group {} has written it as {}. The transform"
+                        "{}: {} offset {} matches a pattern, but {} has written it as {}. The transform"
                                 + " receives such records, so it can process the same message twice. Unless you want"
                                 + " that, call skipMovedRecords() on the pattern, or exclude the topic",
                         lane,
                         queue,
                         record.offset(),
-                        RetryOwnership.printable(moved.group()),
+                        moved.writer(),
                         kind);
             }
         }
