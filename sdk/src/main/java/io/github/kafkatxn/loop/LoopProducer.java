@@ -10,10 +10,13 @@ import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.producer.internal.OffsetsListener;
 import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -43,6 +46,11 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
     private long begunAt;
     private boolean commitSent;
     private @Nullable Node groupCoordinator;
+
+    /** The first use of outputs on another thread, or after their code had returned. */
+    private final AtomicReference<@Nullable TxnError> misuse = new AtomicReference<>();
+
+    private @Nullable Sender sender;
 
     /**
      * The end of a transaction after a failure.
@@ -115,10 +123,25 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
     }
 
     Sender sender() {
-        return new Sender(Objects.requireNonNull(open));
+        sender = new Sender(Objects.requireNonNull(open));
+        return sender;
+    }
+
+    /** The application's code has returned. */
+    void closeSender() {
+        sender = null;
+    }
+
+    /** Throws the reason to stop if the application has lost an output. */
+    void requireAllOutputs() {
+        TxnError error = misuse.get();
+        if (error != null) {
+            throw new TxnException(error);
+        }
     }
 
     TransactionStats commit() {
+        requireAllOutputs();
         commitSent = true;
         TransactionStats stats = Objects.requireNonNull(open).commit().orElseThrow();
         open = null;
@@ -138,6 +161,7 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
      * @param error the failure; null after an exception of the application
      */
     End end(@Nullable TxnError error) {
+        closeSender();
         Transaction<K, V> transaction = open;
         open = null;
         batchSize.forgetUncounted();
@@ -218,24 +242,25 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
         @SuppressWarnings("FutureReturnValueIgnored") // The transaction keeps the failure.
         void send(ProducerRecord<K, V> output, Runnable check) {
             Objects.requireNonNull(output, "output");
-            if (isOpen()) {
-                check.run();
-                batchSize.sendsTo(output.topic());
-            }
-            // On another thread, this call fails the transaction, which would otherwise lack the record.
-            transaction.send(output);
             requireOpen();
+            check.run();
+            batchSize.sendsTo(output.topic());
+            transaction.send(output);
         }
 
         void requireOpen() {
-            if (!isOpen()) {
-                throw new IllegalStateException("The outputs of a loop are only for the thread " + owner.getName()
-                        + ", and only until the code that has received them returns");
+            if (Thread.currentThread() != owner || sender != this) {
+                var refusal = new IllegalStateException("The outputs of a loop are only for the thread "
+                        + owner.getName() + ", and only until the code that has received them returns");
+                misuse.compareAndSet(
+                        null,
+                        LoopErrors.stop(
+                                Operation.SEND,
+                                refusal,
+                                "send each output before the code returns, and check which outputs are missing."));
+                wakeup.set();
+                throw refusal;
             }
-        }
-
-        private boolean isOpen() {
-            return Thread.currentThread() == owner && open == transaction;
         }
     }
 }

@@ -171,6 +171,7 @@ public final class TransactionalLoop<K, V, O> implements AutoCloseable {
     private <E extends Exception> TxnResult<Committed> attempt(Duration timeout, Work<K, V, O, E> work) throws E {
         Progress progress = new Progress();
         try {
+            producer.requireAllOutputs();
             return TxnResult.success(wakeup.isSet() ? Committed.NOTHING : commitNext(timeout, work, progress));
         } catch (Throwable e) {
             if (!progress.isInWork
@@ -225,6 +226,10 @@ public final class TransactionalLoop<K, V, O> implements AutoCloseable {
         progress.isInWork = true;
         work.process(Collections.unmodifiableList(records), outputs);
         progress.isInWork = false;
+        producer.closeSender();
+        if (Thread.currentThread().isInterrupted()) {
+            throw new InterruptException("The code has returned with the interrupt flag set");
+        }
         progress.workNanos += System.nanoTime() - start;
     }
 

@@ -133,7 +133,7 @@ class LoopUsageTest extends LoopFixture {
         ProducerRecord<String, String> output = new ProducerRecord<>("out", "x");
 
         loop.transact(FOR_EVER, (records, outputs) -> kept.set(outputs)).orElseThrow();
-        assertThatThrownBy(() -> kept.get().send(output)).hasMessageContaining("only until the code");
+
         produce(1, 2);
         TxnResult<Committed> result = loop.transact(FOR_EVER, (records, outputs) -> {
             assertThat(CompletableFuture.runAsync(() -> outputs.send(output))).failsWithin(Duration.ofMinutes(1));
@@ -142,6 +142,7 @@ class LoopUsageTest extends LoopFixture {
         });
 
         assertThat(result.action()).contains(Action.STOP);
+        assertThatThrownBy(() -> kept.get().send(output)).hasMessageContaining("only until the code");
         assertThat(cluster.state().offsets("g").get(IN).offset()).isEqualTo(1);
     }
 

@@ -16,12 +16,14 @@ import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnResult;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.protocol.Errors;
@@ -142,6 +144,33 @@ class ShareLoopTest extends LoopFixture {
         runUntil(loop, work, () -> outputs().size() >= 2 * JOBS);
 
         assertThat(outputs()).containsExactlyInAnyOrderElementsOf(values(0, 2 * JOBS));
+    }
+
+    @Test
+    void aReturnWithTheInterruptFlagAcceptsNoJob() {
+        startWithJobs();
+        var loop = shareLoop();
+
+        assertThatThrownBy(() -> loop.transact(
+                        Duration.ofMinutes(1),
+                        (jobs, outputs) -> Thread.currentThread().interrupt()))
+                .isInstanceOf(InterruptException.class);
+
+        assertThat(Thread.interrupted()).isTrue();
+        runUntil(loop, work, () -> outputs().size() >= JOBS);
+        assertEachJobOnce(loop);
+    }
+
+    @Test
+    void anOutputAfterTheCodeHasReturnedStopsTheLoop() {
+        startWithJobs();
+        var loop = shareLoop();
+        List<Runnable> late = new ArrayList<>();
+        runUntil(loop, (jobs, outputs) -> late.add(() -> send(jobs.get(0), outputs)), () -> !late.isEmpty());
+
+        assertThatThrownBy(late.get(0)::run).hasMessageContaining("only until the code");
+
+        assertThat(step(loop, work).action()).contains(Action.STOP);
     }
 
     @Test
