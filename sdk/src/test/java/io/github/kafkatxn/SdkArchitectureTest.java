@@ -67,6 +67,7 @@ class SdkArchitectureTest {
             .definedBy(ROOT + "metrics..")
             .whereLayer("client")
             .mayOnlyBeAccessedByLayers(
+                    "group",
                     "result",
                     "tracing",
                     "wire",
@@ -78,11 +79,11 @@ class SdkArchitectureTest {
                     "processor",
                     "metrics")
             .whereLayer("tracing")
-            .mayOnlyBeAccessedByLayers("producer", "processor")
+            .mayOnlyBeAccessedByLayers("loop", "producer", "processor")
             .whereLayer("wire")
             .mayOnlyBeAccessedByLayers("share requests", "producer", "deadletter", "loop", "processor", "metrics")
             .whereLayer("group")
-            .mayOnlyBeAccessedByLayers("loop", "processor")
+            .mayOnlyBeAccessedByLayers("wire", "loop", "processor")
             .whereLayer("share")
             .mayOnlyBeAccessedByLayers("share requests", "producer", "loop", "processor", "metrics")
             .whereLayer("share requests")
@@ -92,7 +93,7 @@ class SdkArchitectureTest {
             .whereLayer("deadletter")
             .mayOnlyBeAccessedByLayers("processor")
             .whereLayer("processor")
-            .mayOnlyBeAccessedByLayers("metrics")
+            .mayOnlyBeAccessedByLayers("loop", "metrics")
             .whereLayer("loop")
             .mayNotBeAccessedByAnyLayer()
             .whereLayer("metrics")
@@ -134,6 +135,16 @@ class SdkArchitectureTest {
             .should()
             .onlyDependOnClassesThat(
                     resideOutsideOfPackage(ROOT + ".").or(resideInAnyPackage(ROOT + "internal..", ROOT + "result")));
+
+    @ArchTest
+    static final ArchRule sharedRulesHaveNoClientOrClock = noClasses()
+            .that()
+            .resideInAPackage(ROOT + "internal.group")
+            .should()
+            .dependOnClassesThat()
+            .haveNameMatching(
+                    "java.lang.(System|Thread)|java.time.(Instant|Clock)|org.slf4j..*|org.apache.*(Consumer|Producer)")
+            .because("the simulations of the loop and of the processor run them");
 
     @ArchTest
     static final ArchRule internalsDoNotUseTheClassesThatCallThem = noClasses()

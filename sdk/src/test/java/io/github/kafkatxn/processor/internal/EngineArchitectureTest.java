@@ -95,7 +95,8 @@ class EngineArchitectureTest {
                     RULES + "\\..*",
                     "org\\.jspecify\\..*",
                     "org\\.apache\\.kafka\\..*\\.(ConsumerRecord|ProducerRecord|OffsetAndMetadata|TopicPartition|Uuid|Headers?)",
-                    "io\\.github\\.kafkatxn\\.(result\\..*|.*\\.(StopReason.*|TransformOrder|WaitReason|OffsetRenewal.*|Causes|AccessRefusals|FencingCounter|ErrorBuilder|Advice.*))",
+                    "io\\.github\\.kafkatxn\\.(result\\..*|.*\\.(StopReason.*|TransformOrder|WaitReason|Causes|AccessRefusals|FencingCounter|ErrorBuilder|Advice.*))",
+                    "io\\.github\\.kafkatxn\\.internal\\.group\\..*",
                     LEDGER_CORE + "\\..*",
                     CORE + "\\..*"));
 

@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor.internal.cluster;
 
 import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.group.TopicRecreation;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
@@ -120,7 +121,7 @@ public final class AdminQueries implements AutoCloseable {
 
     /** {@return whether this processor has seen an older topic with the same name} */
     public boolean hasSeenOlderTopic(String topic, Uuid id) {
-        return RecreatedTopicDetector.isOther(firstIds.getOrDefault(topic, id), id);
+        return TopicRecreation.isOther(firstIds.getOrDefault(topic, id), id);
     }
 
     /** {@return how many partitions a topic has now} */

@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor.internal.cluster;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.kafkatxn.internal.failure.AccessRefusals;
+import io.github.kafkatxn.internal.group.PermanentFailures;
 import io.github.kafkatxn.processor.internal.core.TransactionContents;
 import io.github.kafkatxn.processor.internal.rules.ClusterFailures;
 import io.github.kafkatxn.processor.internal.settings.Settings;
@@ -9,7 +10,6 @@ import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import io.github.kafkatxn.producer.internal.RefusedMember;
-import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
@@ -73,8 +73,7 @@ public final class FailureBackoff {
     /** {@return whether a person has to change something; false for a refusal that may still end by itself} */
     public boolean isMisconfigured(TxnError error) {
         synchronized (refusals) {
-            return error.category() == ErrorCategory.INVALID_CONFIGURATION
-                    && !refusals.tolerate(error.cause(), lane.now());
+            return PermanentFailures.isMisconfigured(error, refusals, lane.now());
         }
     }
 

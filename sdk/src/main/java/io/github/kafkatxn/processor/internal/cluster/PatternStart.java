@@ -2,7 +2,9 @@ package io.github.kafkatxn.processor.internal.cluster;
 
 import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.config.Bootstrap;
-import io.github.kafkatxn.processor.internal.settings.OffsetReset;
+import io.github.kafkatxn.internal.group.OffsetReset;
+import io.github.kafkatxn.internal.group.PartitionStart;
+import io.github.kafkatxn.internal.topic.ResetOffsets;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.producer.Transaction;
@@ -135,18 +137,19 @@ final class PatternStart {
         Map<TopicPartition, OffsetAndMetadata> starts = offsets(lane, lane.settings.offsetReset, partitions);
         Map<TopicPartition, OffsetAndMetadata> firsts = offsets(lane, OffsetReset.EARLIEST, partitions);
         if (commitIfNew(lane, starts, ids)) {
-            starts.forEach((partition, start) -> ResetOffsets.reportStart(
-                    lane,
+            starts.forEach((partition, start) -> lane.reportStart(new PartitionStart(
                     partition,
+                    PartitionStart.Reason.NO_OFFSET,
+                    -1,
                     Objects.requireNonNull(firsts.get(partition)).offset(),
-                    start.offset()));
+                    start.offset())));
         }
     }
 
     private Map<TopicPartition, OffsetAndMetadata> offsets(
             LaneContext lane, OffsetReset reset, List<TopicPartition> partitions) {
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
-        ResetOffsets.fetch(lane, cluster, reset, partitions)
+        ResetOffsets.fetch(cluster.admin(), reset, partitions, lane.clock.epochMillis())
                 .forEach((partition, offset) -> offsets.put(partition, new OffsetAndMetadata(cluster.get(offset))));
         return offsets;
     }

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.cluster;
 
+import io.github.kafkatxn.internal.group.TopicRecreation;
 import io.github.kafkatxn.internal.topic.OffsetsByTopicId;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import java.time.Duration;
@@ -7,7 +8,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,10 +22,6 @@ import org.apache.kafka.common.Uuid;
  * <p>Thread-safe.
  */
 public final class RecreatedTopicDetector {
-    /** Brokers learn about a new topic within this time, so an id reported for longer is current. */
-    private static final Duration PROPAGATION = Duration.ofSeconds(2);
-
-    private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
     /** The id with which this lane has last committed offsets of each topic. */
     private final Map<String, Uuid> committed = new ConcurrentHashMap<>();
@@ -73,7 +69,7 @@ public final class RecreatedTopicDetector {
      */
     private boolean isRecreated(String topic, Uuid id) {
         Uuid before = committed.get(topic);
-        return before == null ? cluster.hasSeenOlderTopic(topic, id) : isOther(before, id);
+        return before == null ? cluster.hasSeenOlderTopic(topic, id) : TopicRecreation.isOther(before, id);
     }
 
     /**
@@ -90,34 +86,18 @@ public final class RecreatedTopicDetector {
     }
 
     /**
-     * Fetches the ids of topics. If a topic seems to be recreated, the broker may have old metadata. The new id then
-     * counts only if the brokers report it for two seconds.
+     * Fetches the ids of topics. Waits until a {@link TopicRecreation} is certain.
      *
      * @param topics their names
      * @param limit how long to wait for an answer at most
      * @return the id of each topic, or empty if it does not exist; without topics whose id is not certain
      */
     public Map<String, Optional<Uuid>> ids(Collection<String> topics, Duration limit) throws InterruptedException {
-        Map<String, Optional<Uuid>> ids = cluster.topicIds(topics, limit);
-        Map<String, Uuid> changed = changed(ids);
-        long start = lane.now();
-        while (!changed.isEmpty() && lane.now() - start < PROPAGATION.toNanos()) {
-            if (!lane.stop.pause(CHECK_INTERVAL)) {
-                ids.keySet().removeAll(changed.keySet());
-                return ids;
-            }
-            Map<String, Optional<Uuid>> again = cluster.topicIds(changed.keySet(), limit);
-            ids.keySet()
-                    .removeIf(topic -> changed.containsKey(topic) && !Objects.equals(ids.get(topic), again.get(topic)));
-            changed.keySet().retainAll(ids.keySet());
+        TopicRecreation check = new TopicRecreation(cluster.topicIds(topics, limit), this::isRecreated, lane.now());
+        while (!check.unconfirmed().isEmpty() && lane.stop.pause(TopicRecreation.CHECK_INTERVAL)) {
+            check.reported(cluster.topicIds(check.unconfirmed(), limit), lane.now());
         }
-        return ids;
-    }
-
-    private Map<String, Uuid> changed(Map<String, Optional<Uuid>> ids) {
-        Map<String, Uuid> changed = new HashMap<>();
-        ids.forEach((topic, id) -> id.filter(now -> isRecreated(topic, now)).ifPresent(now -> changed.put(topic, now)));
-        return changed;
+        return check.certainIds();
     }
 
     /**
@@ -142,10 +122,5 @@ public final class RecreatedTopicDetector {
     /** Ends a wait of {@link #withoutOldOffsets} with a {@code WakeupException}. */
     public void wakeup() {
         offsetsByTopicId.wakeup();
-    }
-
-    /** {@return whether two ids are of different topics; a cluster without topic ids reports zero} */
-    public static boolean isOther(Uuid one, Uuid other) {
-        return !one.equals(other) && !one.equals(Uuid.ZERO_UUID) && !other.equals(Uuid.ZERO_UUID);
     }
 }

@@ -1,6 +1,6 @@
 package io.github.kafkatxn.processor.internal.core;
 
-import io.github.kafkatxn.processor.StopReason;
+import io.github.kafkatxn.internal.group.CommitProof;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Failed;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Offsets;
@@ -20,23 +20,14 @@ import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.util.List;
-import java.util.Map;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.NotCoordinatorException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds out whether a transaction was committed. It is a part of {@link CommitProtocol}. The next transaction cannot
  * commit meanwhile.
  *
- * <ol>
- *   <li>An abort or a new producer ends the transaction, so that its outcome cannot change.
- *   <li>If any broker has the offsets of the transaction, it was committed.
- *   <li>Other offsets prove nothing, because a former coordinator may have missed the commit. Only a write proves that
- *       a broker still leads. So the producer writes the offsets again, aborts this probe, and asks the broker that has
- *       acknowledged it.
- * </ol>
+ * <p>First an abort or a new producer ends the transaction, so that its outcome cannot change. Then the producer asks
+ * and probes until there is a {@link CommitProof}.
  */
 final class CommitInquiry {
     private enum Stage {
@@ -49,11 +40,9 @@ final class CommitInquiry {
         STOPPING
     }
 
-    /** After this many, the group has lost offsets, and no later answer can show the outcome. */
-    private static final int MAX_CONTRADICTIONS = 3;
-
     private final TransactionContents transaction;
     private final Evidence evidence;
+    private final CommitProof proof;
     private Stage stage = Stage.BEGINNING;
     private boolean stopping;
 
@@ -62,8 +51,6 @@ final class CommitInquiry {
 
     /** Whether a call has failed since the last back-off. */
     private boolean mustBackOff;
-
-    private int contradictions;
 
     /** Whether the producer has no open transaction, and can begin one. */
     boolean usable;
@@ -81,6 +68,7 @@ final class CommitInquiry {
     CommitInquiry(TransactionContents transaction, Evidence evidence, TxnError error, boolean usable) {
         this.transaction = transaction;
         this.evidence = evidence;
+        this.proof = new CommitProof("processor", !transaction.records.isEmpty());
         this.error = error;
         this.usable = usable;
     }
@@ -135,42 +123,20 @@ final class CommitInquiry {
         if (!asked.equals(transaction.provingPartitions())) {
             return proceed();
         }
-        Map<TopicPartition, OffsetAndMetadata> committed = ((Offsets) fact).committed();
-        if (transaction.matches(committed)) {
-            return end(CommitOutcome.COMMITTED);
-        }
-        if (transaction.records.isEmpty()) {
-            // Offsets alone can always be committed again, so they need no proof.
-            return end(CommitOutcome.NOT_COMMITTED);
-        }
-        if (!probed) {
-            return move(Stage.PROBING, new Probe(asked));
-        }
-        for (PartitionQueue queue : asked) {
-            OffsetAndMetadata ofGroup = committed.get(queue.partition);
-            if ((ofGroup == null ? -1 : ofGroup.offset()) < queue.progress().committed()) {
-                return contradicted(queue, ofGroup);
+        return switch (proof.judge(transaction.witnesses(), ((Offsets) fact).committed(), probed)) {
+            case COMMITTED -> end(CommitOutcome.COMMITTED);
+            case NOT_COMMITTED -> end(CommitOutcome.NOT_COMMITTED);
+            case NEEDS_PROBE -> move(Stage.PROBING, new Probe(asked));
+            case CONTRADICTED -> {
+                failed(ErrorClassifier.classify(Operation.POLL, proof.contradiction(), Condition.USABLE));
+                yield proceed();
             }
-        }
-        return end(CommitOutcome.NOT_COMMITTED);
-    }
-
-    /** A broker that lacks an earlier commit of this lane may lack this one too. */
-    private @Nullable CommitStep contradicted(PartitionQueue queue, @Nullable OffsetAndMetadata ofGroup) {
-        String problem = "group coordinator reports " + (ofGroup == null ? "no offset" : "offset " + ofGroup.offset())
-                + " for " + queue + ", although this processor has committed offset "
-                + queue.progress().committed();
-        if (++contradictions < MAX_CONTRADICTIONS) {
-            failed(ErrorClassifier.classify(
-                    Operation.POLL, new NotCoordinatorException("the " + problem), Condition.USABLE));
-            return proceed();
-        }
-        StopReason stopReason = StopReasons.of(
-                Kind.GAVE_UP,
-                "Cannot tell whether a transaction was committed: the " + problem + ". The brokers have lost"
-                        + " offsets, for example in an unclean leader election. Compare the outputs with the input, and"
-                        + " set the offsets of the group before the next start");
-        return move(Stage.STOPPING, new Stop(stopReason));
+            case OFFSETS_LOST -> {
+                String remedy =
+                        ". Compare the outputs with the input, and set the offsets of the group before the next start";
+                yield move(Stage.STOPPING, new Stop(StopReasons.of(Kind.GAVE_UP, proof.lostOffsets() + remedy)));
+            }
+        };
     }
 
     private @Nullable CommitStep probeEnded(CommitFact fact) {

@@ -1,13 +1,12 @@
 package io.github.kafkatxn.processor.internal.core;
 
 import io.github.kafkatxn.internal.failure.FencingCounter;
+import io.github.kafkatxn.internal.group.Fencing;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.result.TxnError;
 import java.util.List;
-import org.apache.kafka.common.errors.InvalidProducerEpochException;
-import org.apache.kafka.common.errors.ProducerFencedException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +29,9 @@ public final class DuplicateName {
     /** {@return why the processor must stop after this failure, or null} */
     @Nullable
     StopReason after(TransactionContents transaction, TxnError error, long now) {
-        if (transaction.producer != 0 || rules.instanceName() == null || !isFenced(transaction, error, now)) {
+        if (transaction.producer != 0
+                || rules.instanceName() == null
+                || !Fencing.ofProducer(error.cause(), transaction.isExpired(now))) {
             return null;
         }
         // A member of a consumer group may notice only after the fencing that the group has removed it.
@@ -47,12 +48,5 @@ public final class DuplicateName {
                                 + "). Give each processor of the group its own instance name, or no name",
                         error.cause())
                 : null;
-    }
-
-    /** A transaction timeout causes the same errors, so this ignores errors that come after the timeout. */
-    private static boolean isFenced(TransactionContents transaction, TxnError error, long now) {
-        return (error.cause() instanceof ProducerFencedException
-                        || error.cause() instanceof InvalidProducerEpochException)
-                && !transaction.isExpired(now);
     }
 }

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.core;
 
+import io.github.kafkatxn.internal.group.CommitProof;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -9,7 +10,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.TopicPartition;
 
 /** The input records and the offsets of one transaction. They change only in the calls of its own producer. */
 public final class TransactionContents {
@@ -125,22 +125,15 @@ public final class TransactionContents {
     }
 
     /**
-     * {@return whether the group has the offsets of this transaction} It has never had them before, because an offset
-     * that it may have had carries a random mark.
+     * {@return the proving partitions with their offsets} An offset that the group may have had before carries a random
+     * mark.
      */
-    boolean matches(Map<TopicPartition, OffsetAndMetadata> committed) {
-        boolean equal = false;
-        for (PartitionQueue queue : provingPartitions()) {
-            OffsetAndMetadata ofGroup = committed.get(queue.partition);
-            OffsetAndMetadata ours = Objects.requireNonNull(offsets.get(queue));
-            // The deletion of a topic also removes its offsets. But offsets alone can always be committed again.
-            if (ofGroup == null
-                    ? records.isEmpty()
-                    : ofGroup.offset() != ours.offset() || !ofGroup.metadata().startsWith(ours.metadata())) {
-                return false;
-            }
-            equal |= ofGroup != null;
-        }
-        return equal;
+    List<CommitProof.Witness> witnesses() {
+        return provingPartitions().stream()
+                .map(queue -> new CommitProof.Witness(
+                        queue.partition,
+                        Objects.requireNonNull(offsets.get(queue)),
+                        queue.progress().committed()))
+                .toList();
     }
 }

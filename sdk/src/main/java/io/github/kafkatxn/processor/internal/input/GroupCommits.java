@@ -2,6 +2,8 @@ package io.github.kafkatxn.processor.internal.input;
 
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.failure.Causes;
+import io.github.kafkatxn.internal.group.TopicRecreation;
+import io.github.kafkatxn.internal.topic.FirstStarts;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
@@ -49,7 +51,7 @@ final class GroupCommits implements InputCommits {
     private final SharedCore.ForInput shared;
     private final AdminQueries cluster;
     private final RecreatedTopicDetector detector;
-    private final FirstStarts firstStarts;
+    private final FirstStarts<PartitionQueue> firstStarts;
     private final DeniedTopics denied;
     private final Supplier<Optional<ConsumerGroupMetadata>> member;
 
@@ -58,7 +60,7 @@ final class GroupCommits implements InputCommits {
             SharedCore.ForInput shared,
             AdminQueries cluster,
             RecreatedTopicDetector detector,
-            FirstStarts firstStarts,
+            FirstStarts<PartitionQueue> firstStarts,
             DeniedTopics denied,
             Supplier<Optional<ConsumerGroupMetadata>> member) {
         this.lane = lane;
@@ -151,7 +153,7 @@ final class GroupCommits implements InputCommits {
         for (Map.Entry<String, Uuid> each : ids.entrySet()) {
             Optional<Uuid> id = now.get(each.getKey());
             if (id == null
-                    || id.filter(present -> !RecreatedTopicDetector.isOther(present, each.getValue()))
+                    || id.filter(present -> !TopicRecreation.isOther(present, each.getValue()))
                             .isEmpty()) {
                 KafkaException failure = id == null
                         ? new TimeoutException("no broker has described the topic " + each.getKey())

@@ -3,6 +3,8 @@ package io.github.kafkatxn.processor.internal.input;
 import io.github.kafkatxn.internal.client.LostPartitions;
 import io.github.kafkatxn.internal.client.Polls;
 import io.github.kafkatxn.internal.failure.FencingCounter;
+import io.github.kafkatxn.internal.group.Fencing;
+import io.github.kafkatxn.internal.topic.FirstStarts;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
@@ -37,11 +39,9 @@ import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
-import org.apache.kafka.common.errors.UnreleasedInstanceIdException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.utils.Utils;
 import org.slf4j.Logger;
@@ -56,12 +56,6 @@ public final class GroupInput implements Input {
     private static final Duration SHORT_POLL = Duration.ofMillis(10);
 
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
-
-    /**
-     * With the consumer protocol, the group removes a crashed member with the same group.instance.id within this time.
-     * The default of group.member.consumer().max.session.timeout.ms is 60 s.
-     */
-    private static final Duration LONGEST_SESSION = Duration.ofSeconds(90);
 
     private final GroupMembership member;
     private final GroupAssignment assignment;
@@ -103,7 +97,7 @@ public final class GroupInput implements Input {
         this.member = new GroupMembership(lane, consumers, cluster);
         this.idlePositions = new IdlePositions(lane, shared);
         this.assignment = new GroupAssignment(lane, shared, cluster, detector, member, idlePositions, workers);
-        FirstStarts firstStarts = new FirstStarts(lane.settings, cluster);
+        FirstStarts<PartitionQueue> firstStarts = StartOffsets.firstStarts(lane.settings, cluster);
         this.positions = new GroupPositions(lane, shared, cluster, detector, member, assignment, firstStarts);
         this.matches = new MatchedRecords(lane, cluster.sweep());
         this.denied = new DeniedTopics(lane, shared, cluster);
@@ -276,14 +270,7 @@ public final class GroupInput implements Input {
         TxnError error = ErrorClassifier.classify(Operation.POLL, e, Condition.USABLE);
         long now = lane.now();
         failingSince = failingSince == 0 ? now : failingSince;
-        boolean duplicate = e instanceof FencedInstanceIdException && fencings.isTooOften(now);
-        if (e instanceof UnreleasedInstanceIdException) {
-            Duration limit = LONGEST_SESSION.compareTo(lane.settings.giveUpAfter) < 0
-                    ? LONGEST_SESSION
-                    : lane.settings.giveUpAfter;
-            duplicate = now - failingSince > limit.toNanos();
-        }
-        if (duplicate) {
+        if (Fencing.isDuplicateInstance(e, fencings, failingSince, lane.settings.giveUpAfter, now)) {
             lane.stop(StopReasons.of(
                     Kind.DUPLICATE_GROUP_INSTANCE_ID,
                     "Another running member of the group " + lane.settings.groupId
@@ -293,8 +280,8 @@ public final class GroupInput implements Input {
                     e));
             return;
         }
-        boolean ofInstance = e instanceof FencedInstanceIdException || e instanceof UnreleasedInstanceIdException;
-        if (backoff.isMisconfigured(error) && !ofInstance) {
+
+        if (backoff.isMisconfigured(error)) {
             lane.stop(StopReasons.of(error));
             return;
         }

@@ -1,11 +1,11 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.internal.group.Fencing;
+import io.github.kafkatxn.internal.group.MemberDefaults;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.settings.InputTopics;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -15,9 +15,6 @@ import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.errors.InconsistentGroupProtocolException;
-import org.apache.kafka.common.errors.InvalidSessionTimeoutException;
-import org.apache.kafka.common.errors.UnsupportedAssignorException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -37,24 +34,22 @@ final class GroupMembership {
     private final ConsumerFactory consumers;
     private final AdminQueries cluster;
 
-    /** The properties that the lane drops if the coordinator refuses them. Only the thread of the lane uses them. */
-    private final Map<String, Object> preferences;
+    /** Only the thread of the lane uses them. */
+    private final MemberDefaults defaults;
 
     GroupMembership(LaneContext lane, ConsumerFactory consumers, AdminQueries cluster) {
         this.lane = lane;
         this.consumers = consumers;
         this.cluster = cluster;
-        this.preferences = new HashMap<>(lane.settings.quickRebalances);
+        this.defaults = new MemberDefaults(lane.settings.consumerProperties, true);
     }
 
     void open(ConsumerRebalanceListener listener, PollLimit limit) throws InterruptedException {
-        Map<String, Object> properties = lane.settings.consumerProperties(lane.number);
+
         if (consumer == null) {
-            ServerAssignor.choose(lane, cluster)
-                    .ifPresent(name -> preferences.put(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG, name));
+            ServerAssignor.choose(lane, cluster).ifPresent(defaults::preferServerAssignor);
         }
-        properties.putAll(preferences);
-        properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
+        Map<String, Object> properties = defaults.addedTo(lane.settings.consumerProperties(lane.number));
         InputTopics inputs = lane.settings.inputs;
         if (inputs.hasPatterns()) {
             properties.putIfAbsent(ConsumerConfig.METADATA_MAX_AGE_CONFIG, DISCOVERY_MILLIS);
@@ -75,26 +70,9 @@ final class GroupMembership {
 
     /** {@return whether the coordinator has refused a property that the next consumer will not have} */
     boolean fallsBackAfter(KafkaException refusal) {
-        List<String> refused;
-        if (refusal instanceof InvalidSessionTimeoutException) {
-            refused = List.of(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG);
-        } else if (refusal instanceof InconsistentGroupProtocolException) {
-            refused = List.of(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG);
-        } else if (refusal instanceof UnsupportedAssignorException) {
-            refused = List.of(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG);
-        } else {
-            return false;
-        }
-        Object value = preferences.get(refused.get(0));
-        if (value != null) {
-            LOG.info(
-                    "{}: the group coordinator has refused {}={}; joining with Kafka's default",
-                    lane,
-                    refused.get(0),
-                    value);
-            refused.forEach(preferences::remove);
-        }
-        return value != null;
+        Optional<String> fallback = defaults.dropRefused(refusal);
+        fallback.ifPresent(line -> LOG.info("{}: {}", lane, line));
+        return fallback.isPresent();
     }
 
     Consumer<byte[], byte[]> consumer() {
@@ -114,7 +92,7 @@ final class GroupMembership {
      */
     boolean updateGroupMetadata() {
         ConsumerGroupMetadata now = consumer().groupMetadata();
-        boolean joined = now.generationId() >= 0 && !now.memberId().isEmpty();
+        boolean joined = Fencing.isMember(now);
         if (joined) {
             member = now;
         }

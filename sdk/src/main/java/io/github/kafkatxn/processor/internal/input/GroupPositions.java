@@ -1,9 +1,10 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.internal.group.PartitionStart.Reason;
+import io.github.kafkatxn.internal.topic.FirstStarts;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
-import io.github.kafkatxn.processor.internal.input.StartOffsets.Reason;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
@@ -54,7 +55,7 @@ final class GroupPositions {
             RecreatedTopicDetector detector,
             GroupMembership member,
             GroupAssignment assignment,
-            FirstStarts firstStarts) {
+            FirstStarts<PartitionQueue> firstStarts) {
         this.lane = lane;
         this.shared = shared;
         this.cluster = cluster;

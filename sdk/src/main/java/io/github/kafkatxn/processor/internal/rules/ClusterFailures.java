@@ -2,18 +2,15 @@ package io.github.kafkatxn.processor.internal.rules;
 
 import io.github.kafkatxn.internal.config.ClientCreationException;
 import io.github.kafkatxn.internal.failure.AccessRefusals;
-import io.github.kafkatxn.internal.failure.Causes;
+import io.github.kafkatxn.internal.group.PermanentFailures;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.internal.core.CoreSettings;
 import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
-import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
-import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterFailures {
     private static final long FIRST_MILLIS = 20;
     private static final long LONGEST_MILLIS = 2_000;
-    private static final long WRONG_TYPE_INTERVAL = Duration.ofSeconds(15).toNanos();
 
     /**
      * What follows a failure.
@@ -37,21 +33,20 @@ public final class ClusterFailures {
         }
     }
 
-    private final String group;
+    private final PermanentFailures permanentFailures;
     private final Duration giveUpAfter;
 
     /** Longer than any attempt takes. Failures further apart belong to separate outages. */
     private final long longestGap;
 
     private final RandomGenerator random;
-    private boolean hasSucceeded;
+
     private int failures;
     private long firstFailure;
     private long lastFailure;
-    private long wrongTypeAt = -WRONG_TYPE_INTERVAL;
 
     public ClusterFailures(String group, CoreSettings settings, RandomGenerator random) {
-        this.group = group;
+        this.permanentFailures = new PermanentFailures(group);
         this.giveUpAfter = settings.giveUpAfter();
         this.longestGap = Duration.ofMinutes(10)
                 .plus(settings.callTimeout().multipliedBy(10))
@@ -59,19 +54,9 @@ public final class ClusterFailures {
         this.random = random;
     }
 
-    /**
-     * {@return whether no further attempt can succeed} An error that the classifier does not know, such as
-     * UNKNOWN_SERVER_ERROR, is often temporary. A new client may work.
-     *
-     * @param misconfigured whether a person has to change a setting or a permission
-     */
+    /** See {@link PermanentFailures#isPermanent}. */
     public boolean isPermanent(TxnError error, Predicate<TxnError> misconfigured) {
-        if (error.cause() instanceof ClientCreationException) {
-            // If the same settings have worked before, the cause is probably temporary, such as a replaced key store.
-            return !hasSucceeded;
-        }
-        return error.action() == Action.STOP
-                && (misconfigured.test(error) || !(error.cause() instanceof KafkaException));
+        return permanentFailures.isPermanent(error, misconfigured);
     }
 
     /** Counts a failure. The pause grows with each failure in a row. */
@@ -79,7 +64,7 @@ public final class ClusterFailures {
         if (permanent) {
             return Next.stop(StopReasons.of(error));
         }
-        String problem = configurationProblem(error.cause(), now);
+        String problem = permanentFailures.hiddenProblem(error.cause(), now);
         if (problem != null) {
             return Next.stop(StopReasons.of(Kind.CONFIGURATION, problem, error.cause()));
         }
@@ -109,28 +94,6 @@ public final class ClusterFailures {
                 error.cause());
     }
 
-    /** {@return what a person must change, if an error only looks temporary; otherwise null} */
-    private @Nullable String configurationProblem(Throwable cause, long now) {
-        if (cause instanceof GroupIdNotFoundException
-                && String.valueOf(cause.getMessage()).matches(".* is not a (share|consumer) group.*")
-                && isRepeatedWrongType(now)) {
-            return "The group id " + group + " belongs to a group of another type. Use another group"
-                    + " id. A group with another id does not continue at the offsets of this group";
-        }
-        Throwable linkage = Causes.find(cause, LinkageError.class::isInstance);
-        return linkage == null
-                ? null
-                : "A Kafka client cannot load a class or a native library: " + StopReasons.withoutPeriod(linkage)
-                        + ". Check the class path. Compression also needs a writable java.io.tmpdir";
-    }
-
-    /** A broker also returns this error once if it has converted the group back to the classic protocol. */
-    private boolean isRepeatedWrongType(long now) {
-        long before = wrongTypeAt;
-        wrongTypeAt = now;
-        return now - before < WRONG_TYPE_INTERVAL;
-    }
-
     /**
      * The lane has had nothing to commit since this time. Such time does not count towards {@code giveUpAfter}, because
      * failures also end without a commit, for example if another member takes over the partition.
@@ -143,7 +106,7 @@ public final class ClusterFailures {
 
     /** The cluster works again. */
     public void succeeded() {
-        hasSucceeded = true;
+        permanentFailures.succeeded();
         failures = 0;
     }
 }

@@ -3,13 +3,12 @@ package io.github.kafkatxn.processor.internal.settings;
 import io.github.kafkatxn.internal.config.ConfigVariables;
 import io.github.kafkatxn.internal.config.ConsumerRules;
 import io.github.kafkatxn.internal.config.PropertyChecks;
+import io.github.kafkatxn.internal.group.OffsetReset;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
@@ -17,9 +16,6 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 final class ConsumerSetup {
 
     final Map<String, Object> properties;
-
-    /** See {@link Settings#quickRebalances}. */
-    final Map<String, Object> quickRebalances;
 
     final OffsetReset offsetReset;
     final Duration maxPollInterval;
@@ -42,26 +38,6 @@ final class ConsumerSetup {
                 "max.poll.interval.ms=" + maxPollInterval.toMillis() + " must be at least 1000");
         this.maxPollRecords = Checks.number(parsed, ConsumerConfig.MAX_POLL_RECORDS_CONFIG);
         checkLimits(options, parsed);
-        boolean classic = "classic".equalsIgnoreCase((String) parsed.get(ConsumerConfig.GROUP_PROTOCOL_CONFIG));
-        this.quickRebalances = classic && !options.shareGroup ? quickRebalances(consumer) : Map.of();
-    }
-
-    private static Map<String, Object> quickRebalances(Map<String, Object> given) {
-        Map<String, Object> chosen = new HashMap<>();
-        if (!given.containsKey(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG)) {
-            // Kafka's default names this assignor too, so members with that default can be in the same group.
-            chosen.put(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG, CooperativeStickyAssignor.class.getName());
-        }
-        // A static member needs a session that outlasts its restart.
-        if (Stream.of(
-                        ConsumerConfig.GROUP_INSTANCE_ID_CONFIG,
-                        ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG,
-                        ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG)
-                .noneMatch(given::containsKey)) {
-            chosen.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, 10_000);
-            chosen.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, 1_000);
-        }
-        return Map.copyOf(chosen);
     }
 
     private static void checkLimits(Options options, Map<String, Object> parsed) {

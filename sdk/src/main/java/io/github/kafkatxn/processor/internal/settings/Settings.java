@@ -3,6 +3,7 @@ package io.github.kafkatxn.processor.internal.settings;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.config.ConfigVariables;
 import io.github.kafkatxn.internal.config.PropertyChecks;
+import io.github.kafkatxn.internal.group.OffsetReset;
 import io.github.kafkatxn.internal.record.RecordSizeLimit;
 import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.TransformOrder;
@@ -77,12 +78,6 @@ public final class Settings {
     /** {@code auto.offset.reset}: the lane resets positions itself, so that it can report each reset. */
     public final OffsetReset offsetReset;
 
-    /**
-     * Further properties of a classic consumer, where the application has not chosen: the cooperative assignor and a
-     * short session. A lane drops those that the group coordinator refuses.
-     */
-    public final Map<String, Object> quickRebalances;
-
     public final Duration maxPollInterval;
     public final int maxPollRecords;
 
@@ -138,7 +133,7 @@ public final class Settings {
         this.consumerProperties = ConfigVariables.keepInCredentials(consumer.properties, options.consumerProperties);
         this.deserializerProperties = consumer.properties;
         this.offsetReset = consumer.offsetReset;
-        this.quickRebalances = consumer.quickRebalances;
+
         this.maxPollInterval = consumer.maxPollInterval;
         this.maxPollRecords = consumer.maxPollRecords;
         this.named = options.instance != null;

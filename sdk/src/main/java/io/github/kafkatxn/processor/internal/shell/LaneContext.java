@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.shell;
 
+import io.github.kafkatxn.internal.group.PartitionStart;
 import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.internal.core.Phase;
@@ -74,6 +75,23 @@ public final class LaneContext {
         Thread.interrupted();
         if (interrupted) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Tells the log and the listeners where the lane reads a partition that had no valid position. */
+    public void reportStart(PartitionStart start) {
+        String line = start.describe("processor", settings.offsetReset);
+        if (start.needsWarning()) {
+            LOG.warn("{}: {}", this, line);
+        } else {
+            LOG.info("{}: {}", this, line);
+        }
+        if (start.skips()) {
+            notifyListeners(listener -> listener.onSkipped(number, start.partition(), start.unread(), start.offset()));
+        }
+        if (start.isReset()) {
+            notifyListeners(
+                    listener -> listener.onPositionReset(number, start.partition(), start.before(), start.offset()));
         }
     }
 

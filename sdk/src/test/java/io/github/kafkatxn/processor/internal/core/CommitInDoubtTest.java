@@ -2,7 +2,8 @@ package io.github.kafkatxn.processor.internal.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.processor.internal.rules.FirstStart;
+import io.github.kafkatxn.internal.group.CommitProof;
+import io.github.kafkatxn.internal.group.FirstStart;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -69,9 +70,11 @@ class CommitInDoubtTest extends CoreFixture {
     private void assertOnlyItsOwnOffsetProvesTheCommit(TransactionContents transaction, long offset) {
         OffsetAndMetadata sent = new FirstStart(2).mark(transaction.offsets().get(queue));
         assertThat(sent.offset()).isEqualTo(offset);
-        assertThat(transaction.matches(Map.of(queue.partition, new OffsetAndMetadata(offset))))
-                .isFalse();
-        assertThat(transaction.matches(Map.of(queue.partition, sent))).isTrue();
+        CommitProof proof = new CommitProof("processor", true);
+        assertThat(proof.judge(transaction.witnesses(), Map.of(queue.partition, new OffsetAndMetadata(offset)), false))
+                .isEqualTo(CommitProof.Finding.NEEDS_PROBE);
+        assertThat(proof.judge(transaction.witnesses(), Map.of(queue.partition, sent), false))
+                .isEqualTo(CommitProof.Finding.COMMITTED);
         assertThat(FirstStart.of(Map.of(0, sent), 5)).isEqualTo(new FirstStart(2));
     }
 

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.simulation;
 
+import io.github.kafkatxn.internal.group.FirstStart;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.LaneCore;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
@@ -7,7 +8,6 @@ import io.github.kafkatxn.processor.internal.core.Phase;
 import io.github.kafkatxn.processor.internal.core.Result;
 import io.github.kafkatxn.processor.internal.core.Task;
 import io.github.kafkatxn.processor.internal.rules.ClusterFailures;
-import io.github.kafkatxn.processor.internal.rules.FirstStart;
 import io.github.kafkatxn.processor.internal.simulation.ModelBroker.Entry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -2,11 +2,11 @@ package io.github.kafkatxn.processor.internal.simulation;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.kafkatxn.internal.group.FirstStart;
 import io.github.kafkatxn.processor.internal.core.Packing;
 import io.github.kafkatxn.processor.internal.core.Result;
 import io.github.kafkatxn.processor.internal.core.failure.Fate;
 import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
-import io.github.kafkatxn.processor.internal.rules.FirstStart;
 import io.github.kafkatxn.processor.internal.simulation.ModelTransaction.Written;
 import java.time.Duration;
 import java.util.ArrayList;

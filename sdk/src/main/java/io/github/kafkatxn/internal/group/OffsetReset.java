@@ -1,4 +1,4 @@
-package io.github.kafkatxn.processor.internal.settings;
+package io.github.kafkatxn.internal.group;
 
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -14,7 +14,7 @@ public final class OffsetReset {
     public final String policy;
 
     /** @throws IllegalArgumentException if there is no such policy */
-    OffsetReset(String policy) {
+    public OffsetReset(String policy) {
         this.policy = policy;
         boolean known = Set.of("earliest", "latest", "none").contains(policy);
         if (policy.startsWith(BY_DURATION)) {
@@ -24,10 +24,11 @@ public final class OffsetReset {
                 known = false;
             }
         }
-        Checks.require(
-                known,
-                "auto.offset.reset=" + policy + " must be earliest, latest, none, or by_duration: followed by an"
-                        + " ISO-8601 duration such as P1D");
+        if (!known) {
+            throw new IllegalArgumentException(
+                    "auto.offset.reset=" + policy + " must be earliest, latest, none, or by_duration: followed by an"
+                            + " ISO-8601 duration such as P1D");
+        }
     }
 
     public boolean isEarliest() {

@@ -1,4 +1,4 @@
-package io.github.kafkatxn.processor.internal.rules;
+package io.github.kafkatxn.internal.group;
 
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -40,7 +40,7 @@ public record FirstStart(int partitions) {
         return IntStream.range(0, partitions).allMatch(committed::containsKey) ? COMPLETE : new FirstStart(partitions);
     }
 
-    /** {@return the offset as the lane must commit it} */
+    /** {@return the offset as a member must commit it} */
     public OffsetAndMetadata mark(OffsetAndMetadata offset) {
         return partitions == 0 || METADATA.matcher(offset.metadata()).matches()
                 ? offset

@@ -1,4 +1,4 @@
-package io.github.kafkatxn.processor.internal.rules;
+package io.github.kafkatxn.internal.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

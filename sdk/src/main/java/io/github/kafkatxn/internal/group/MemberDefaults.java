@@ -1,0 +1,85 @@
+package io.github.kafkatxn.internal.group;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InconsistentGroupProtocolException;
+import org.apache.kafka.common.errors.InvalidSessionTimeoutException;
+import org.apache.kafka.common.errors.UnsupportedAssignorException;
+
+/**
+ * The properties that make the rebalances of a member quick, where the application has not chosen others. The member
+ * drops those that the group coordinator refuses. Not thread-safe.
+ */
+public final class MemberDefaults {
+    private final Map<String, Object> chosen = new HashMap<>();
+
+    /**
+     * Chooses a short session for the classic protocol. With the consumer protocol, the brokers choose.
+     *
+     * @param given the properties of the consumer
+     * @param cooperative whether to choose the cooperative assignor too. Unlike Kafka's default, it does not keep the
+     *     equal partition numbers of several topics together
+     */
+    public MemberDefaults(Map<String, Object> given, boolean cooperative) {
+        String protocol = given.getOrDefault(
+                        ConsumerConfig.GROUP_PROTOCOL_CONFIG, ConsumerConfig.DEFAULT_GROUP_PROTOCOL)
+                .toString();
+        if (!protocol.trim().equalsIgnoreCase("classic")) {
+            return;
+        }
+        if (cooperative && !given.containsKey(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG)) {
+            // Kafka's default names this assignor too, so members with that default can be in the same group.
+            chosen.put(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG, CooperativeStickyAssignor.class.getName());
+        }
+        // A static member needs a session that outlasts its restart.
+        if (Stream.of(
+                        ConsumerConfig.GROUP_INSTANCE_ID_CONFIG,
+                        ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG,
+                        ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG)
+                .noneMatch(given::containsKey)) {
+            chosen.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, 10_000);
+            chosen.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, 1_000);
+        }
+    }
+
+    public void preferServerAssignor(String name) {
+        chosen.put(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG, name);
+    }
+
+    /**
+     * {@return the properties of the next consumer} It resets no position, so that the member can choose and report
+     * each {@link PartitionStart}.
+     */
+    public Map<String, Object> addedTo(Map<String, Object> given) {
+        Map<String, Object> all = new HashMap<>(given);
+        all.putAll(chosen);
+        all.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
+        return all;
+    }
+
+    /**
+     * {@return the line for the log, if this failure refuses a default} The next consumer does not have that default.
+     */
+    public Optional<String> dropRefused(KafkaException failure) {
+        List<String> refused;
+        if (failure instanceof InvalidSessionTimeoutException) {
+            refused = List.of(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG);
+        } else if (failure instanceof InconsistentGroupProtocolException) {
+            refused = List.of(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG);
+        } else if (failure instanceof UnsupportedAssignorException) {
+            refused = List.of(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG);
+        } else {
+            return Optional.empty();
+        }
+        Optional<Object> value = Optional.ofNullable(chosen.get(refused.get(0)));
+        refused.forEach(chosen::remove);
+        return value.map(dropped -> "the group coordinator has refused " + refused.get(0) + "=" + dropped
+                + "; joining with Kafka's default");
+    }
+}
