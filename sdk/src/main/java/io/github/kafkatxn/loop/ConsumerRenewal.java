@@ -9,19 +9,19 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Metric;
 import org.jspecify.annotations.Nullable;
 
-/** Replaces the consumer of a loop in its group, after a broker has refused its login. */
+/** Replaces the consumer of a loop in its group, after a broker has refused its login or its ACLs. */
 final class ConsumerRenewal {
     /** For closing the refused consumer, which probably cannot reach its coordinator. */
     static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
     private final LoopConsumerSettings settings;
-    private final boolean shareGroup;
+
     private final ClientRenewal renewal;
     private @Nullable RefusedMember refused;
 
-    ConsumerRenewal(LoopConsumerSettings settings, boolean shareGroup) {
+    ConsumerRenewal(LoopConsumerSettings settings) {
         this.settings = settings;
-        this.shareGroup = shareGroup;
+
         this.renewal = new ClientRenewal("a consumer of the group " + settings.groupId());
     }
 
@@ -38,9 +38,14 @@ final class ConsumerRenewal {
     boolean beginIfDue(Supplier<String> memberId) {
         boolean due = renewal.beginIfDue();
         if (due) {
-            refused = new RefusedMember(settings.properties(), shareGroup, settings.topics(), memberId.get());
+            refused(memberId.get());
         }
         return due;
+    }
+
+    /** The caller closes a consumer that a broker has refused. Each new one would rebalance the group in vain. */
+    void refused(String memberId) {
+        refused = new RefusedMember(settings.properties(), settings.shareGroup(), settings.topics(), memberId);
     }
 
     /**

@@ -1,325 +1,261 @@
 package io.github.kafkatxn.loop;
 
-import io.github.kafkatxn.internal.admin.ClusterAdmin;
-import io.github.kafkatxn.internal.client.LostPartitions;
-import io.github.kafkatxn.internal.client.Polls;
-import io.github.kafkatxn.internal.failure.Causes;
+import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.Answers;
+import io.github.kafkatxn.internal.group.RenewalSchedules;
 import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.loop.PartitionPosition.Stage;
+import io.github.kafkatxn.processor.PartitionStatus;
+import io.github.kafkatxn.processor.internal.transform.InlineResult;
 import io.github.kafkatxn.producer.Transaction;
-import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
 import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
-import java.util.function.Supplier;
-import org.apache.kafka.clients.consumer.CloseOptions;
+import java.util.function.Function;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.Consumer;
-import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
-import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.RecordDeserializationException;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads a consumer group. After a failure, it seeks back to the first records of the transaction, which needs no
- * broker. {@link PausedPartitions} handles the partitions whose position only a broker knows.
- */
-final class GroupSource<K, V, P, Q> implements Source<K, V, LoopOutputs<P, Q>>, ConsumerRebalanceListener {
-    private final LoopConsumerSettings settings;
-    private final Supplier<Consumer<K, V>> factory;
-    private final LoopProducer<P, Q> producer;
-    private final Wakeup wakeup;
-    private final InputTopicIds topics;
-    private final PausedPartitions paused;
-    private final ConsumerRenewal renewal;
+/** Reads a consumer group. {@link Positions} decides; this class makes the calls in the right order. */
+final class GroupSource<K, V> implements Source<K, V> {
+    /** Applies while a partition waits for its position or for the end of a back-off. */
+    private static final Duration SHORT_POLL = Duration.ofMillis(10);
 
-    /** The first record of each partition that is not committed. */
-    private final Map<TopicPartition, OffsetAndMetadata> firsts = new HashMap<>();
+    private static final Duration LAG_INTERVAL = Duration.ofSeconds(2);
 
-    /** The offsets that the transaction will commit. */
-    private final Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+    private final LoopParts<?, ?> parts;
+    private final Positions<K, V> positions;
+    private final GroupMember<K, V> member;
+    private final GroupStarts<K, V> starts;
+    private final GroupOffsets offsets;
+    private final RepeatedQuestion<Map<TopicPartition, Long>> endsQuestion;
+    private final Map<TopicPartition, Long> ends = new HashMap<>();
 
-    /** The partitions of the transaction that the member has lost, even if they have come back. */
-    private final Set<TopicPartition> lost = new HashSet<>();
+    /** The offsets of the records, once the transaction has them. */
+    private Map<TopicPartition, OffsetAndMetadata> sent = Map.of();
 
-    private @Nullable Consumer<K, V> consumer;
-    private @Nullable ConsumerGroupMetadata member;
-    private boolean mustRewind;
-    private boolean mustReplace;
     private int lastPollSize;
+    private Deadline holdOfAll = Deadline.in(Duration.ZERO);
 
     /** The exception of a poll in a transaction. The loop first commits the records before it. */
     private @Nullable KafkaException postponed;
 
-    /** The exception of a poll that may have moved past records without returning them. The consumer is unusable. */
-    private @Nullable KafkaException failedPoll;
-
+    /** The last argument says whether the application receives only copies of the records. */
     GroupSource(
-            LoopConsumerSettings settings,
-            Supplier<Consumer<K, V>> factory,
-            LoopProducer<P, Q> producer,
-            ClusterAdmin admin,
-            Wakeup wakeup) {
-        this.settings = settings;
-        this.factory = factory;
-        this.producer = producer;
-        this.wakeup = wakeup;
-        this.renewal = new ConsumerRenewal(settings, false);
-        this.topics = new InputTopicIds(admin, settings.topics());
-        this.paused = new PausedPartitions(settings, producer, admin, topics, this::send);
+            LoopParts<?, ?> parts,
+            Function<Map<String, Object>, Consumer<K, V>> consumers,
+            @Nullable LoopListener listener,
+            boolean recordsStayUnchanged) {
+        this.parts = parts;
+        StateEvents events = new StateEvents(
+                listener,
+                failure -> parts.wakeup.stop(LoopErrors.stop(
+                        Operation.TRANSFORM, failure, "correct the LoopListener, which has thrown this exception.")));
+        this.positions = new Positions<>(events, RenewalSchedules.of(parts.input.groupId()), recordsStayUnchanged);
+        this.member = new GroupMember<>(parts, consumers, positions);
+        this.starts = new GroupStarts<>(parts, positions, member);
+        this.offsets = new GroupOffsets(parts, positions, member);
+        this.endsQuestion = new RepeatedQuestion<>(this::askForEnds);
     }
 
     @Override
-    public List<ConsumerRecord<K, V>> poll(Duration timeout, int limit) {
-        return translatingFailures(() -> awaitRecords(timeout, limit));
-    }
-
-    @Override
-    public List<ConsumerRecord<K, V>> pollBacklog(Deadline deadline, int limit) {
-        return translatingFailures(() -> takeBacklog(deadline, limit));
-    }
-
-    /** Turns an exception of the consumer into a recoverable error if it only means that the input has changed. */
-    private List<ConsumerRecord<K, V>> translatingFailures(Supplier<List<ConsumerRecord<K, V>>> reading) {
-        try {
-            return reading.get();
-        } catch (InvalidOffsetException e) {
-            // The consumer can meet a recreated topic before the loop has seen its id.
-            topics.requireUnchanged(topics.topics());
-            throw e;
-        } catch (RuntimeException e) {
-            if (Causes.of(e).noneMatch(LostPartitions::isReportedBy)) {
-                throw e;
-            }
-            // A series of seeks may have ended half-way, so only a new consumer has the right positions.
-            mustReplace = true;
-            throw new TxnException(LoopErrors.abortable(
-                    Action.ABORT_AND_REPLAY, new KafkaException("the member has lost a partition", e)));
-        }
-    }
-
-    private List<ConsumerRecord<K, V>> awaitRecords(Duration timeout, int limit) {
-        recover();
-        Deadline deadline = Deadline.in(timeout);
-        List<ConsumerRecord<K, V>> records;
-        do {
-            topics.checkInBackground();
-            records = take(deadline.within(Wakeup.STEP).remaining(), limit);
-            paused.update(consumer());
-            if (records.isEmpty()) {
-                // A refused consumer may report nothing, so a long wait must look for itself.
-                recover();
-            }
-        } while (records.isEmpty() && !deadline.hasPassed() && !wakeup.isSet());
-        return records;
-    }
-
-    private void recover() {
+    public void open() {
         KafkaException failure = postponed;
         postponed = null;
         if (failure != null) {
             throw failure;
         }
-        if (consumer != null && renewal.beginIfDue(() -> member == null ? "" : member.memberId())) {
-            close(ConsumerRenewal.CLOSE_TIMEOUT);
-        }
-        if (failedPoll instanceof AuthenticationException refusal) {
-            // The renewal will replace this consumer. It waits longer each time, because each one rebalances the group.
-            throw refusal;
-        }
-        if (mustReplace || failedPoll != null) {
-            // A new consumer starts at the group's offsets, and has no records or leader epochs of a deleted topic.
-            close();
-            mustReplace = false;
-        }
-        if (consumer == null) {
-            renewal.requireAccess();
-            paused.forget(topics.refresh());
-            consumer = factory.get();
-            renewal.watch(consumer.metrics().values());
-            consumer.subscribe(topics.topics(), this);
-        }
-        if (mustRewind) {
-            firsts.forEach(consumer()::seek);
-            paused.pauseDoubtful(consumer());
-            firsts.clear();
-            mustRewind = false;
-        }
+        member.open();
     }
 
-    private List<ConsumerRecord<K, V>> takeBacklog(Deadline deadline, int limit) {
-        List<ConsumerRecord<K, V>> records = List.of();
+    @Override
+    public List<ConsumerRecord<K, V>> poll(Duration timeout, int limit) {
+        open();
+        lastPollSize = 0;
         try {
-            // With less room, the consumer would have to fetch the rest of the poll again.
-            if (limit >= lastPollSize) {
-                records = lastPollSize >= settings.maxPollRecords() ? take(Duration.ZERO, limit) : records;
-                records = records.isEmpty() && lost.isEmpty() && hasLag() ? take(deadline.remaining(), limit) : records;
-            }
+            lastPollSize = member.poll(shortened(timeout), isHeld());
+            starts.takeFetched();
+        } catch (InvalidOffsetException e) {
+            starts.invalid(e);
         } catch (KafkaException e) {
-            postponed = e;
+            if (member.fallsBackAfter(e)) {
+                return List.of();
+            }
+            throw e;
         }
+        offsets.settleDoubts();
+        starts.search();
+        offsets.storePositions();
+        publishStatus();
+        return isHeld()
+                ? List.of()
+                : positions.offerFirst(Math.min(limit, parts.input.maxPollRecords()), System.nanoTime());
+    }
+
+    private boolean isHeld() {
+        return parts.status.isPaused() || !holdOfAll.hasPassed();
+    }
+
+    private Duration shortened(Duration timeout) {
+        long now = System.nanoTime();
+        if (!isHeld() && positions.offers().hasAny(now)) {
+            return Duration.ZERO;
+        }
+        boolean changesSoon = positions.all().isEmpty()
+                || positions.all().stream()
+                        .anyMatch(position -> position.stage != Stage.READING || position.backsOff(now));
+        return changesSoon && SHORT_POLL.compareTo(timeout) < 0 ? SHORT_POLL : timeout;
+    }
+
+    @Override
+    public List<ConsumerRecord<K, V>> pollBacklog(Deadline deadline, int limit) {
+        // With less room, the rest of the poll would need a small transaction of its own.
+        if (lastPollSize == 0
+                || limit < lastPollSize
+                || isSearching()
+                || positions.offers().hasAny(System.nanoTime())) {
+            return List.of();
+        }
+        try {
+            lastPollSize = lastPollSize >= parts.input.maxPollRecords() ? member.poll(Duration.ZERO, false) : 0;
+            if (lastPollSize == 0 && positions.lost().isEmpty() && hasLag()) {
+                lastPollSize = member.poll(deadline.remaining(), false);
+            }
+        } catch (InvalidOffsetException e) {
+            // The next poll reports it again.
+            lastPollSize = 0;
+        } catch (KafkaException e) {
+            // A deserializer fails again, but only after the records that an abort may rewind.
+            postponed = e instanceof RecordDeserializationException || e instanceof InterruptException ? null : e;
+            lastPollSize = 0;
+        }
+        return positions.lost().isEmpty() ? positions.offers().further(limit) : List.of();
+    }
+
+    private boolean hasLag() {
+        return positions.all().stream()
+                .anyMatch(position ->
+                        position.isInTransaction() && position.waiting() == 0 && member.hasLag(position.partition));
+    }
+
+    @Override
+    public void take(int count) {
+        positions.take(count);
+    }
+
+    @Override
+    public void addTo(Transaction<?, ?> transaction) {
+        List<TopicPartition> lost = positions.lost();
         if (!lost.isEmpty()) {
             throw new TxnException(LoopErrors.abortable(
                     Action.ABORT_AND_REPLAY,
                     new CommitFailedException("the member has lost the partitions " + lost + " in a rebalance")));
         }
-        return records;
-    }
-
-    private boolean hasLag() {
-        return firsts.keySet().stream()
-                .anyMatch(partition -> consumer().currentLag(partition).orElse(0) > 0);
-    }
-
-    /** Polls, and takes at most this many records into the transaction. The others come again. */
-    private List<ConsumerRecord<K, V>> take(Duration timeout, int limit) {
-        ConsumerRecords<K, V> polled = pollConsumer(timeout);
-        lastPollSize = polled.count();
-        // All positions first, so that the loop can seek back if one of the later calls throws.
-        for (TopicPartition partition : polled.partitions()) {
-            List<ConsumerRecord<K, V>> all = polled.records(partition);
-            if (!all.isEmpty()) {
-                firsts.putIfAbsent(partition, positionOf(all.get(0), 0));
-            }
-        }
-        try {
-            member = consumer().groupMetadata();
-            return select(polled, limit);
-        } catch (KafkaException e) {
-            // The transaction would skip these records if it continued.
-            throw new TxnException(LoopErrors.of(e));
-        }
-    }
-
-    /** The classic consumer first takes the records, and can then fail when it prepares its next fetches. */
-    private ConsumerRecords<K, V> pollConsumer(Duration timeout) {
-        try {
-            return consumer().poll(timeout);
-        } catch (RecordDeserializationException | InterruptException beforeRecords) {
-            throw beforeRecords;
-        } catch (KafkaException e) {
-            failedPoll = e;
-            throw e;
-        }
-    }
-
-    private List<ConsumerRecord<K, V>> select(ConsumerRecords<K, V> polled, int limit) {
-        List<ConsumerRecord<K, V>> taken = new ArrayList<>(Math.min(limit, polled.count()));
-        for (TopicPartition partition : polled.partitions()) {
-            List<ConsumerRecord<K, V>> all = Polls.records(polled.records(partition));
-            int count = Math.min(all.size(), limit - taken.size());
-            taken.addAll(all.subList(0, count));
-            if (count < all.size()) {
-                consumer().seek(partition, positionOf(all.get(count), 0));
-            }
-            if (count > 0) {
-                // The next offset also skips transaction markers. An interceptor may have removed it.
-                OffsetAndMetadata next =
-                        count == all.size() ? polled.nextOffsets().get(partition) : null;
-                offsets.put(partition, next != null ? next : positionOf(all.get(count - 1), 1));
-            }
-        }
-        return taken;
-    }
-
-    private static OffsetAndMetadata positionOf(ConsumerRecord<?, ?> record, int plus) {
-        return new OffsetAndMetadata(record.offset() + plus, record.leaderEpoch(), "");
-    }
-
-    @Override
-    public LoopOutputs<P, Q> outputs() {
-        return new LoopOutputs<>(producer.sender());
-    }
-
-    @Override
-    public void addTo(Transaction<?, ?> transaction) {
-        send(transaction, offsets);
-    }
-
-    /** Sends offsets with the topic ids and the group metadata of the last poll. */
-    private void send(Transaction<?, ?> transaction, Map<TopicPartition, OffsetAndMetadata> some) {
-        transaction
-                .sendOffsetsToTransaction(some, Objects.requireNonNull(member), topics.ids())
-                .orElseThrow();
-        OffsetsPath path = transaction.offsetsPath().orElseThrow();
-        if (path == OffsetsPath.TRANSACTION_VERSION_1 || path == OffsetsPath.UNKNOWN_CLIENT) {
-            // KafkaProducer has sent them by name, so neither it nor the broker has compared the ids.
-            topics.requireUnchanged(
-                    some.keySet().stream().map(TopicPartition::topic).distinct().toList());
-        }
+        sent = offsets.addTo(transaction);
     }
 
     @Override
     public void committed() {
-        paused.committed(offsets);
-        firsts.clear();
-        offsets.clear();
+        positions.committed(sent, System.nanoTime());
+        sent = Map.of();
+        publishStatus();
+    }
+
+    @Override
+    public void suspect(Source.Scope records, Throwable failure) {
+        if (records == Source.Scope.LAST_POLL) {
+            positions.offers().suspect(new Suspicion.Cause(failure), System.nanoTime());
+        } else {
+            positions.suspectTransaction(new Suspicion.Cause(failure), System.nanoTime());
+        }
+    }
+
+    /** This record has failed. Transactions end before it, and it gets one of its own. */
+    void suspect(ConsumerRecord<K, V> record, Suspicion.Cause cause) {
+        positions.suspect(record, cause, System.nanoTime());
+    }
+
+    /** {@return the verdict with which the only record of the transaction was suspected, or null} */
+    @Nullable
+    InlineResult verdict() {
+        return positions
+                .offers()
+                .suspicion()
+                .map(suspicion -> suspicion.cause().verdict())
+                .orElse(null);
+    }
+
+    /** Returns no record of any partition for this time. */
+    void holdAll(Duration delay) {
+        holdOfAll = Deadline.in(delay);
+    }
+
+    @Override
+    public boolean backsOffAlone() {
+        return true;
+    }
+
+    @Override
+    public boolean isSearching() {
+        return positions.offers().suspicion().isPresent();
     }
 
     @Override
     public void failed(Ending ending) {
-        if (ending == Ending.IN_DOUBT) {
-            offsets.keySet().stream()
-                    .filter(firsts::containsKey)
-                    .forEach(partition -> paused.doubt(partition, Objects.requireNonNull(firsts.get(partition))));
+        positions.failed(ending.commitSent() ? sent : Map.of());
+        sent = Map.of();
+        if (ending.inputOutdated()) {
+            member.replace();
         }
-        mustReplace |= ending == Ending.INPUT_OUTDATED;
-        mustRewind = true;
-        offsets.clear();
-        lost.clear();
+        publishStatus();
+    }
+
+    /** With READ_COMMITTED, an open transaction on an input topic would hide all later records. */
+    private Answer<Map<TopicPartition, Long>> askForEnds(Deadline deadline) {
+        List<TopicPartition> partitions =
+                positions.all().stream().map(position -> position.partition).toList();
+        return parts.admin
+                .topics()
+                .offsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED, deadline)
+                .settled()
+                .map(Answers::values);
+    }
+
+    private void publishStatus() {
+        if (!positions.all().isEmpty()) {
+            endsQuestion.poll(LAG_INTERVAL).flatMap(Answer::value).ifPresent(ends::putAll);
+        }
+        parts.status.publish(positions.all().stream().map(this::statusOf).toList());
+    }
+
+    private PartitionStatus statusOf(PartitionPosition<K, V> position) {
+        Long end = ends.get(position.partition);
+        long lag = end == null || position.offset() < 0 ? -1 : Math.max(0, end - position.offset());
+        Suspicion suspicion = position.suspicion();
+        return new PartitionStatus(
+                position.partition, position.offset(), lag, suspicion == null ? null : LoopStatus.waitOf(suspicion));
     }
 
     @Override
     public TimeLimit timeLimit() {
-        return settings.pollInterval();
-    }
-
-    @Override
-    public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-        paused.assigned(consumer(), partitions);
-    }
-
-    /** Kafka also calls this method for lost partitions. */
-    @Override
-    public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-        partitions.stream().filter(offsets::containsKey).forEach(lost::add);
-        partitions.forEach(firsts::remove);
-        paused.revoked(partitions);
+        return parts.input.pollInterval();
     }
 
     @Override
     public void close() {
-        close(producer.settings().closeTimeout());
-    }
-
-    private void close(Duration timeout) {
-        Consumer<K, V> closing = consumer;
-        if (closing != null) {
-            Utils.closeQuietly(() -> closing.close(CloseOptions.timeout(timeout)), "consumer");
-        }
-        consumer = null;
-        failedPoll = null;
-        firsts.clear();
-        paused.revokedAll();
-    }
-
-    private Consumer<K, V> consumer() {
-        return Objects.requireNonNull(consumer);
+        member.close();
     }
 }

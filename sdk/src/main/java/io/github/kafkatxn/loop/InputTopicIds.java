@@ -3,6 +3,7 @@ package io.github.kafkatxn.loop;
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.Answers;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.group.TopicRecreation;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.RecreatedTopicException;
@@ -13,9 +14,14 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InconsistentTopicIdException;
+import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
 
@@ -25,24 +31,29 @@ import org.jspecify.annotations.Nullable;
  * would commit offsets of a deleted topic.
  */
 final class InputTopicIds {
-    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration INTERVAL_AFTER_FAILURE = Duration.ofMillis(500);
 
     private final ClusterAdmin admin;
     private final List<String> topics;
     private final Map<String, Uuid> ids = new HashMap<>();
     private final Set<String> recreated = new HashSet<>();
 
-    private Deadline nextCheck = Deadline.in(CHECK_INTERVAL);
-    private @Nullable Answer<Answers<String, TopicDescription>> check;
+    private final Wakeup wakeup;
+    private final RepeatedQuestion<Answers<String, TopicDescription>> check;
 
-    InputTopicIds(ClusterAdmin admin, List<String> topics) {
+    /** The ids that the last {@link TopicRecreation} has found certain. */
+    private Map<String, Optional<Uuid>> confirmed = Map.of();
+
+    private @Nullable KafkaException problem;
+
+    InputTopicIds(ClusterAdmin admin, List<String> topics, Wakeup wakeup) {
         this.admin = admin;
         this.topics = topics;
-    }
-
-    List<String> topics() {
-        return topics;
+        this.wakeup = wakeup;
+        this.check = new RepeatedQuestion<>(
+                deadline -> admin.topics().describe(topics, deadline).settled());
     }
 
     Map<String, Uuid> ids() {
@@ -56,7 +67,10 @@ final class InputTopicIds {
 
     /** Fetches the ids for a new consumer. Returns the topics whose id has changed. Throws if a topic is missing. */
     Set<String> refresh() {
-        Map<String, Uuid> now = idsOf(describe(topics));
+        Map<String, Uuid> now = certain(idsOf(describe(topics)));
+        if (now.size() < topics.size()) {
+            throw new InconsistentTopicIdException("the brokers do not agree yet on the ids of the topics " + topics);
+        }
         Set<String> changed = new HashSet<>();
         now.forEach((topic, id) -> {
             if (isNew(topic, id)) {
@@ -66,32 +80,59 @@ final class InputTopicIds {
             ids.putIfAbsent(topic, id);
         });
         recreated.addAll(changed);
-        check = null;
+        check.restart();
+        problem = null;
         return changed;
     }
 
     /** Throws if one of these topics is missing or recreated. Waits for the brokers. */
     void requireUnchanged(Collection<String> some) {
-        requireUnchanged(describe(some));
+        requireUnchanged(idsOf(describe(some)));
     }
 
     /**
-     * Like {@link #requireUnchanged(Collection)}, but asks only now and then, and does not wait. Without this check, a
-     * consumer could wait at its old position until the new topic has grown that far.
+     * Throws if a topic is recreated, and notes any {@link #problem}. Asks only now and then, and waits only to confirm
+     * a new id. Without this check, a consumer could wait at its old position until the new topic has grown that far.
      */
     void checkInBackground() {
-        Answer<Answers<String, TopicDescription>> asked = check;
-        if (asked == null && nextCheck.hasPassed()) {
-            check = describe(topics).settled();
-        } else if (asked != null && asked.future().isDone()) {
-            check = null;
-            nextCheck = Deadline.in(CHECK_INTERVAL);
-            requireUnchanged(asked.future().join());
-        }
+        check.poll(problem == null ? CHECK_INTERVAL : INTERVAL_AFTER_FAILURE).ifPresent(answer -> {
+            try {
+                problem = null;
+                requireUnchanged(certain(idsOf(answer.get())));
+            } catch (InterruptException e) {
+                throw e;
+            } catch (KafkaException e) {
+                problem = e;
+            }
+        });
     }
 
-    private void requireUnchanged(Answers<String, TopicDescription> described) {
-        idsOf(described).forEach((topic, id) -> {
+    /** {@return why the last check has failed} A consumer reports neither a missing topic nor missing brokers. */
+    Optional<KafkaException> problem() {
+        return Optional.ofNullable(problem);
+    }
+
+    /** {@return these ids, without the new ones that the brokers do not confirm} */
+    private Map<String, Uuid> certain(Map<String, Uuid> reported) {
+        TopicRecreation recreation = new TopicRecreation(
+                present(reported),
+                (topic, id) -> isNew(topic, id) && !Optional.of(id).equals(confirmed.get(topic)),
+                System.nanoTime());
+        while (!recreation.unconfirmed().isEmpty() && !wakeup.isSet()) {
+            wakeup.pause(TopicRecreation.CHECK_INTERVAL);
+            recreation.reported(present(idsOf(describe(recreation.unconfirmed()))), System.nanoTime());
+        }
+        confirmed = recreation.certainIds();
+        reported.keySet().retainAll(confirmed.keySet());
+        return reported;
+    }
+
+    private static Map<String, Optional<Uuid>> present(Map<String, Uuid> ids) {
+        return ids.entrySet().stream().collect(Collectors.toMap(Map.Entry::getKey, id -> Optional.of(id.getValue())));
+    }
+
+    private void requireUnchanged(Map<String, Uuid> reported) {
+        reported.forEach((topic, id) -> {
             if (isNew(topic, id)) {
                 throw new TxnException(LoopErrors.abortable(
                         Action.ABORT_AND_RESET_POSITIONS,
@@ -100,14 +141,12 @@ final class InputTopicIds {
         });
     }
 
-    /** A cluster without topic ids reports zero. The old id of a stale broker only costs another new consumer. */
     private boolean isNew(String topic, Uuid id) {
-        Uuid known = ids.getOrDefault(topic, Uuid.ZERO_UUID);
-        return !known.equals(Uuid.ZERO_UUID) && !id.equals(Uuid.ZERO_UUID) && !id.equals(known);
+        return TopicRecreation.isOther(ids.getOrDefault(topic, id), id);
     }
 
     private Answers<String, TopicDescription> describe(Collection<String> some) {
-        return admin.topics().describe(some, Deadline.in(CALL_TIMEOUT));
+        return admin.topics().describe(some, Deadline.in(RepeatedQuestion.CALL_TIMEOUT));
     }
 
     private static Map<String, Uuid> idsOf(Answers<String, TopicDescription> described) {

@@ -1,8 +1,6 @@
 package io.github.kafkatxn.loop;
 
-import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.client.ClientVersion;
-import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import java.util.Collection;
@@ -11,7 +9,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.Deserializer;
 
@@ -37,7 +34,7 @@ public final class LoopBuilder<K, V> {
 
     /**
      * Sets one property of Kafka's consumer. In a consumer group, {@code auto.offset.reset} defaults to
-     * {@code earliest}. With another value, the loop commits the start offset of a partition before it reads records.
+     * {@code earliest}. The value {@code latest} applies only to the first start of the group on a topic.
      *
      * @param name as in {@code ConsumerConfig}
      * @param value its value
@@ -97,19 +94,15 @@ public final class LoopBuilder<K, V> {
         Objects.requireNonNull(keyDeserializer, "keyDeserializer");
         Objects.requireNonNull(valueDeserializer, "valueDeserializer");
         LoopConsumerSettings input = LoopConsumerSettings.of(settings, properties, groupId, topics, false);
-        Supplier<Consumer<I, J>> consumers = () -> input.create(() -> new KafkaConsumer<>(
-                input.properties(),
-                configured(keyDeserializer, input, true),
-                configured(valueDeserializer, input, false)));
-        Wakeup wakeup = new Wakeup();
-        LoopProducer<K, V> producer = new LoopProducer<>(settings, producers, wakeup);
-        ClusterAdmin admin = admin(input, producer, wakeup);
+        LoopParts<K, V> parts = new LoopParts<>(settings, producers, input);
+        GroupSource<I, J> source = new GroupSource<>(
+                parts,
+                all -> new KafkaConsumer<>(
+                        all, configured(keyDeserializer, input, true), configured(valueDeserializer, input, false)),
+                null,
+                false);
         return new TransactionalLoop<>(
-                producer,
-                new GroupSource<>(input, consumers, producer, admin, wakeup),
-                admin,
-                wakeup,
-                new TransactionSize(Integer.MAX_VALUE));
+                parts, source, () -> new LoopOutputs<>(parts.producer.sender(source.isSearching())), Integer.MAX_VALUE);
     }
 
     /**
@@ -118,8 +111,9 @@ public final class LoopBuilder<K, V> {
      * acquires no record.
      *
      * <p>After an abort, the loop repeats the records without another delivery while it holds their locks. <strong>The
-     * broker drops a record after its last delivery</strong>, so handle a record that always fails in your code. The
-     * loop renews no locks, so a failure that outlasts them, such as an outage, uses up a delivery too.
+     * broker drops a record after its last delivery</strong>, so handle a record that always fails in your code. After
+     * a failure of the brokers or an outage of another system, the loop renews the locks. To do that in time, it limits
+     * the call timeout to a third of the lock duration.
      *
      * @param groupId the id of the group
      * @param topics the input topics
@@ -139,25 +133,12 @@ public final class LoopBuilder<K, V> {
             Supplier<? extends Deserializer<J>> valueDeserializer) {
         ClientVersion.checkForShareGroups();
         LoopConsumerSettings input = LoopConsumerSettings.of(settings, properties, groupId, topics, true);
-        Wakeup wakeup = new Wakeup();
-        LoopProducer<K, V> producer = new LoopProducer<>(settings, producers, wakeup);
-        ClusterAdmin admin = admin(input, producer, wakeup);
-        Source<I, J, ShareOutputs<K, V>> source = new ShareSource<>(
-                new ShareStart(input, admin, configuresGroup),
-                new ConsumerRenewal(input, true),
-                configured(keyDeserializer, input, true),
-                configured(valueDeserializer, input, false),
-                producer,
-                wakeup);
-        // A poll that outlasts its locks costs each record a delivery, so the loop begins with one record.
-        return new TransactionalLoop<>(producer, source, admin, wakeup, new TransactionSize(1));
-    }
-
-    /** A wakeup ends a wait for the brokers, but not one that a commit needs. */
-    private static ClusterAdmin admin(LoopConsumerSettings input, LoopProducer<?, ?> producer, Wakeup wakeup) {
-        return ClusterAdmin.lasting(
-                Bootstrap.connectionProperties(input.properties()),
-                waited -> wakeup.isSet() && !producer.isInTransaction());
+        Deserializer<I> keys = configured(keyDeserializer, input, true);
+        Deserializer<J> values = configured(valueDeserializer, input, false);
+        LoopParts<K, V> parts = new LoopParts<>(settings, producers, input);
+        ShareSource<I, J, K, V> source =
+                new ShareSource<>(parts, new ShareMember(parts, new ShareStart(parts, configuresGroup)), keys, values);
+        return new TransactionalLoop<>(parts, source, source::outputs, Integer.MAX_VALUE);
     }
 
     private static <T> Deserializer<T> configured(

@@ -5,6 +5,7 @@ import io.github.kafkatxn.internal.config.ClientCreationException;
 import io.github.kafkatxn.internal.config.ConfigVariables;
 import io.github.kafkatxn.internal.config.ConsumerRules;
 import io.github.kafkatxn.internal.config.PropertyChecks;
+import io.github.kafkatxn.internal.group.OffsetReset;
 import io.github.kafkatxn.loop.Source.TimeLimit;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.result.ErrorClassifier;
@@ -33,7 +34,8 @@ record LoopConsumerSettings(
         List<String> topics,
         Map<String, Object> properties,
         Map<String, Object> deserializerProperties,
-        boolean resetsToEarliest,
+        boolean shareGroup,
+        OffsetReset offsetReset,
         int maxPollRecords,
         TimeLimit pollInterval) {
 
@@ -82,7 +84,8 @@ record LoopConsumerSettings(
                 topics.stream().distinct().toList(),
                 ConfigVariables.keepInCredentials(all, unresolved),
                 Map.copyOf(all),
-                "earliest".equals(parsed.get(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG)),
+                shareGroup,
+                new OffsetReset(String.valueOf(parsed.get(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG))),
                 (Integer) Objects.requireNonNull(parsed.get(ConsumerConfig.MAX_POLL_RECORDS_CONFIG)),
                 new TimeLimit(interval, Duration.ofMillis((Integer) Objects.requireNonNull(parsed.get(interval)))));
     }

@@ -1,8 +1,8 @@
 package io.github.kafkatxn.loop;
 
-import io.github.kafkatxn.internal.config.ClientCreationException;
 import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.failure.OutageExceptions;
+import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.ErrorClassifier;
@@ -15,12 +15,18 @@ import io.github.kafkatxn.result.internal.ErrorBuilder;
 import io.github.kafkatxn.result.internal.ErrorText;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.SerializationException;
+import org.apache.kafka.common.errors.TimeoutException;
 
 /** The errors that a loop returns. */
 final class LoopErrors {
     private static final String CALL_AGAIN = "call transact again; the loop recovers by itself.";
+
+    private static final String LETTERS =
+            " In a consumer group, a loop with on(topic, transform) and deadLetterTopic(name) writes a dead letter instead.";
+
+    /** The end of the message of Kafka's consumer. The caller of a loop has no consumer. */
+    private static final String SEEK = " If needed, please seek past the record to continue consumption.";
 
     private LoopErrors() {}
 
@@ -30,39 +36,74 @@ final class LoopErrors {
             return typed.error();
         }
         // A schema registry that is unavailable says nothing about the record.
-        return failure instanceof SerializationException && isOutage(failure)
-                ? error(Operation.POLL, ErrorCategory.RETRIABLE, Action.RETRY_CALL, failure, CALL_AGAIN)
+        TxnError error = failure instanceof SerializationException && isOutage(failure)
+                ? retriable(Operation.POLL, failure)
                 : ErrorClassifier.classify(Operation.POLL, failure, Condition.USABLE);
+        return with(error, error.action(), error.description().replace(SEEK, ""), error.nextStep());
     }
 
     static boolean isOutage(Throwable failure) {
-        return Causes.of(failure).anyMatch(OutageExceptions::isOutage);
+        return Causes.of(failure)
+                .anyMatch(cause -> cause instanceof OutageException || OutageExceptions.isOutage(cause));
+    }
+
+    /**
+     * {@return whether an output has not reached its topic in time} Its topic or partition may be the only one that
+     * fails.
+     */
+    static boolean isUndelivered(TxnError error) {
+        return error.operation() == Operation.SEND && error.cause() instanceof TimeoutException;
     }
 
     /** {@return the error with the next step for the caller of a loop, who has no producer or consumer} */
     static TxnError forCaller(TxnError error) {
+        if (error.operation() == Operation.POLL && error.recordLevel()) {
+            return ErrorBuilder.from(error)
+                    .nextStep("change the deserializer, so that it returns a value for this record." + LETTERS)
+                    .build();
+        }
         return error.action() == Action.STOP
                 ? Advice.forCaller(error, Advice.Caller.PROCESSOR)
                 : ErrorBuilder.from(error).nextStep(CALL_AGAIN).build();
     }
 
-    /** {@return whether a new client may avoid this error} A key store can be incomplete while it is renewed. */
-    static boolean isOfCredentials(TxnError error) {
-        return error.cause() instanceof AuthenticationException || error.cause() instanceof ClientCreationException;
-    }
-
     /** {@return the error with the action that the loop takes instead of {@code STOP}} */
     static TxnError withNewClient(TxnError error) {
+        return with(error, Action.RECREATE, error.description(), CALL_AGAIN);
+    }
+
+    /** {@return the error for a refused output, while the loop still looks for its input record} */
+    static TxnError whileSearching(TxnError refusal) {
+        return error(
+                refusal.operation(),
+                ErrorCategory.ABORTABLE,
+                Action.ABORT_AND_REPLAY,
+                refusal.cause(),
+                "call transact again; smaller transactions find the input record whose output is refused.");
+    }
+
+    /** {@return the reason to stop, because an output of this input record is refused} */
+    static TxnError refusedOutput(String position, TxnError refusal) {
+        return ErrorBuilder.from(Advice.forCaller(refusal, Advice.Caller.POOL))
+                .detail("It is an output of the record at " + position + "." + LETTERS)
+                .build();
+    }
+
+    private static TxnError with(TxnError error, Action action, String description, String nextStep) {
         return new TxnError(
                 error.operation(),
                 error.category(),
-                Action.RECREATE,
+                action,
                 error.cause(),
                 error.partitions(),
                 error.inDoubt(),
                 error.recordLevel(),
-                error.description(),
-                CALL_AGAIN);
+                description,
+                nextStep);
+    }
+
+    static TxnError retriable(Operation operation, Throwable cause) {
+        return error(operation, ErrorCategory.RETRIABLE, Action.RETRY_CALL, cause, CALL_AGAIN);
     }
 
     static TxnError stop(Operation operation, Throwable cause, String remedy) {

@@ -20,7 +20,8 @@ public final class LoopOutputs<K, V> {
      * cannot be sent, the transaction fails, and {@link TransactionalLoop#transact} returns the error.
      *
      * @param output the record
-     * @throws IllegalStateException on another thread than that of the loop, or after the transaction has ended
+     * @throws IllegalStateException on another thread than that of the loop, or after the code has returned. The loop
+     *     then stops, because an input may be committed without its output
      */
     public void send(ProducerRecord<K, V> output) {
         sender.send(output);

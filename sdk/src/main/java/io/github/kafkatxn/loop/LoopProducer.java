@@ -1,8 +1,10 @@
 package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.client.ClientRenewal;
-import io.github.kafkatxn.internal.failure.Causes;
+import io.github.kafkatxn.internal.config.Timeouts;
 import io.github.kafkatxn.internal.failure.FencingCounter;
+import io.github.kafkatxn.internal.group.Fencing;
+import io.github.kafkatxn.internal.record.RecordParts;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener;
@@ -12,17 +14,13 @@ import io.github.kafkatxn.producer.internal.OffsetsListener;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
-import io.github.kafkatxn.result.TxnException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Node;
-import org.apache.kafka.common.errors.InvalidProducerEpochException;
-import org.apache.kafka.common.errors.ProducerFencedException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +35,7 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
     private final BatchSize batchSize;
     private final Function<ProducerSettings, TransactionalProducer<K, V>> factory;
     private final Wakeup wakeup;
+    private final LoopReports reports;
     private final ClientRenewal renewal;
     private final FencingCounter fencings = new FencingCounter(0);
 
@@ -47,21 +46,34 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
     private boolean commitSent;
     private @Nullable Node groupCoordinator;
 
-    /** The first use of outputs on another thread, or after their code had returned. */
-    private final AtomicReference<@Nullable TxnError> misuse = new AtomicReference<>();
+    /** Why the producer was discarded, until a new one works. */
+    private @Nullable TxnError discardedBy;
+
+    /** The longest call that the input allows, and the limit of the present producer. */
+    private Duration callLimit = LoopEngine.FOR_EVER;
+
+    private Duration appliedLimit = LoopEngine.FOR_EVER;
+
+    /** KafkaProducer can split a batch with a tiny and a too large record for ever, and then reports only a timeout. */
+    private boolean hasTimedOutAfterSplit;
 
     private @Nullable Sender sender;
 
     /**
      * The end of a transaction after a failure.
      *
-     * @param inDoubt whether it may have been committed
+     * @param commitSent whether the producer has tried to commit it
+     * @param aborted false if only a new producer can end it
      * @param stop the reason to stop, if another producer takes the transactional id again and again
      */
-    record End(boolean inDoubt, Optional<TxnError> stop) {}
+    record End(boolean commitSent, boolean aborted, Optional<TxnError> stop) {}
 
     LoopProducer(
-            ProducerSettings settings, Function<ProducerSettings, TransactionalProducer<K, V>> factory, Wakeup wakeup) {
+            ProducerSettings settings,
+            Function<ProducerSettings, TransactionalProducer<K, V>> factory,
+            Wakeup wakeup,
+            LoopReports reports) {
+        this.reports = reports;
         this.batchSize = new BatchSize(settings);
         this.factory = factory;
         this.renewal = new ClientRenewal("the producer " + settings.transactionalId());
@@ -72,17 +84,33 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
         return batchSize.settings();
     }
 
+    /** Shortens the call timeout. That needs a new producer, unless the limit is the same as before. */
+    void limitCalls(Duration limit) {
+        callLimit = limit;
+    }
+
+    private ProducerSettings nextSettings() {
+        ProducerSettings.Builder next = settings().toBuilder().listener(this);
+        appliedLimit = callLimit;
+        if (callLimit.compareTo(settings().callTimeout()) < 0) {
+            long block = Timeouts.millis(settings().properties(), ProducerConfig.MAX_BLOCK_MS_CONFIG);
+            next.callTimeout(callLimit)
+                    .property(ProducerConfig.MAX_BLOCK_MS_CONFIG, Math.min(block, callLimit.toMillis()));
+        }
+        return next.build();
+    }
+
     /** Makes sure that the producer can begin a transaction, and that all earlier ones have ended. */
     void prepare() {
         if (producer != null
+                && appliedLimit.equals(callLimit)
                 && !renewal.beginIfDue()
                 && !batchSize.shrinks(producer)
                 && producer.init().isSuccess()) {
             return;
         }
         discard();
-        TransactionalProducer<K, V> next =
-                factory.apply(settings().toBuilder().listener(this).build());
+        TransactionalProducer<K, V> next = factory.apply(nextSettings());
         producer = next;
         initialising = next;
         try {
@@ -91,6 +119,11 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
             }
             next.init().orElseThrow();
             renewal.watch(next.metrics().values());
+            reports.clientCreated("producer", next::metrics);
+            if (discardedBy != null) {
+                reports.producerRecreated(discardedBy);
+                discardedBy = null;
+            }
         } catch (RuntimeException e) {
             discard();
             throw e;
@@ -122,8 +155,9 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
         return open != null;
     }
 
-    Sender sender() {
-        sender = new Sender(Objects.requireNonNull(open));
+    /** The argument says whether the records are suspected of a failure. */
+    Sender sender(boolean searching) {
+        sender = new Sender(Objects.requireNonNull(open), searching && hasTimedOutAfterSplit);
         return sender;
     }
 
@@ -132,16 +166,8 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
         sender = null;
     }
 
-    /** Throws the reason to stop if the application has lost an output. */
-    void requireAllOutputs() {
-        TxnError error = misuse.get();
-        if (error != null) {
-            throw new TxnException(error);
-        }
-    }
-
     TransactionStats commit() {
-        requireAllOutputs();
+        wakeup.throwIfStopped();
         commitSent = true;
         TransactionStats stats = Objects.requireNonNull(open).commit().orElseThrow();
         open = null;
@@ -158,7 +184,7 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
     /**
      * Ends the open transaction, if there is one. Does not throw.
      *
-     * @param error the failure; null after an exception of the application
+     * @param error the failure; null if the producer has not caused it
      */
     End end(@Nullable TxnError error) {
         closeSender();
@@ -166,31 +192,27 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
         open = null;
         batchSize.forgetUncounted();
         if (transaction == null) {
-            return new End(false, Optional.empty());
+            return new End(false, true, Optional.empty());
         }
+        hasTimedOutAfterSplit |= error != null
+                && LoopErrors.isUndelivered(error)
+                && RecordParts.hasSplitBatches(Objects.requireNonNull(producer).metrics());
         boolean mayAbort = error == null
                 || (!error.inDoubt() && error.action() != Action.RECREATE && error.action() != Action.RETRY_CALL);
         TxnError unusable = mayAbort ? transaction.abort().error().orElse(null) : error;
         if (unusable == null) {
-            return new End(false, Optional.empty());
+            return new End(commitSent, true, Optional.empty());
         }
-        // A transaction timeout causes the same errors as another producer.
-        boolean isYoung =
-                System.nanoTime() - begunAt < settings().transactionTimeout().toNanos();
+        boolean expired =
+                System.nanoTime() - begunAt >= settings().transactionTimeout().toNanos();
         discard();
+        discardedBy = unusable;
         return new End(
                 commitSent,
-                isYoung && isFencing(unusable) && fencings.isTooOften(System.nanoTime())
+                false,
+                Fencing.ofProducer(unusable.cause(), expired) && fencings.isTooOften(System.nanoTime())
                         ? Optional.of(duplicateId(unusable))
                         : Optional.empty());
-    }
-
-    /** The exception of a failed abort is suppressed in the first failure of its transaction. */
-    private static boolean isFencing(TxnError error) {
-        return Stream.concat(Stream.of(error.cause()), Stream.of(error.cause().getSuppressed()))
-                .flatMap(Causes::of)
-                .anyMatch(cause ->
-                        cause instanceof ProducerFencedException || cause instanceof InvalidProducerEpochException);
     }
 
     private TxnError duplicateId(TxnError fenced) {
@@ -230,7 +252,10 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
         private final Thread owner = Thread.currentThread();
         private final Transaction<K, V> transaction;
 
-        private Sender(Transaction<K, V> transaction) {
+        private final boolean flushesEach;
+
+        private Sender(Transaction<K, V> transaction, boolean flushesEach) {
+            this.flushesEach = flushesEach;
             this.transaction = transaction;
         }
 
@@ -246,19 +271,31 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
             check.run();
             batchSize.sendsTo(output.topic());
             transaction.send(output);
+            if (flushesEach) {
+                flush();
+            }
+        }
+
+        /** The transaction keeps a failure. */
+        void flush() {
+            var unused = transaction.flush();
+        }
+
+        boolean hasFailed() {
+            return transaction.failure().isPresent();
         }
 
         void requireOpen() {
             if (Thread.currentThread() != owner || sender != this) {
                 var refusal = new IllegalStateException("The outputs of a loop are only for the thread "
                         + owner.getName() + ", and only until the code that has received them returns");
-                misuse.compareAndSet(
-                        null,
+                // The code may ignore the exception, and its input may be committed already.
+                wakeup.stop(
                         LoopErrors.stop(
                                 Operation.SEND,
                                 refusal,
-                                "send each output before the code returns, and check which outputs are missing."));
-                wakeup.set();
+                                "send each output on that thread, before the code returns. Input records may be committed"
+                                        + " without their outputs, and the next start does not repeat them, so check which are missing."));
                 throw refusal;
             }
         }

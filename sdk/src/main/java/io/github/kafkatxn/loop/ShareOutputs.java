@@ -12,8 +12,9 @@ import org.apache.kafka.clients.producer.ProducerRecord;
  * application releases or rejects it. An input with outputs is always accepted; otherwise its next delivery would write
  * them again.
  *
- * <p>Each method throws an {@link IllegalStateException} on another thread than that of the loop, and after the
- * transaction has ended. It throws an {@link IllegalArgumentException} for an input of another transaction.
+ * <p>Each method throws an {@link IllegalStateException} on another thread than that of the loop, and after the code
+ * has returned. The loop then stops, because an input may be committed without its output. It throws an
+ * {@link IllegalArgumentException} for an input of another transaction.
  *
  * @param <K> key type
  * @param <V> value type

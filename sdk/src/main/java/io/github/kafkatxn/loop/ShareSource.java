@@ -1,22 +1,23 @@
 package io.github.kafkatxn.loop;
 
-import io.github.kafkatxn.internal.client.Polls;
+import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.record.RecordData;
 import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.producer.Transaction;
-import io.github.kafkatxn.share.ShareAcknowledgements;
-import io.github.kafkatxn.share.ShareGroupMetadata;
-import io.github.kafkatxn.share.TransactionalShareConsumer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import java.util.Optional;
+import org.apache.kafka.clients.admin.SharePartitionOffsetInfo;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.SerializationException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.utils.Utils;
@@ -25,99 +26,83 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads a share group. After an abort, the member still has its records, so the loop repeats them without another
  * delivery. It keeps their bytes for that, because the application may have changed the objects.
- *
- * <p>If the member may have lost its records, the loop replaces the consumer. The broker then delivers the records
- * again, unless their transaction was committed.
  */
-final class ShareSource<K, V, P, Q> implements Source<K, V, ShareOutputs<P, Q>> {
-    private static final int DEFAULT_LOCK_MILLIS = 30_000;
+final class ShareSource<K, V, P, Q> implements Source<K, V> {
+    private static final Duration LAG_INTERVAL = Duration.ofSeconds(3);
 
-    private final ShareStart start;
-    private final ConsumerRenewal renewal;
+    private final LoopParts<P, Q> parts;
+    private final ShareMember member;
     private final Deserializer<K> keys;
     private final Deserializer<V> values;
-    private final LoopProducer<P, Q> producer;
-    private final Wakeup wakeup;
-
-    /** The acquired records that are not committed. {@code ConsumerRecord} compares identities. */
-    private final Set<ConsumerRecord<byte[], byte[]>> acquired = new LinkedHashSet<>();
+    private final RepeatedQuestion<Map<TopicPartition, Optional<SharePartitionOffsetInfo>>> lagQuestion;
 
     /** The acquired records of the transaction, each with the copy that the application has received. */
     private final Map<ConsumerRecord<byte[], byte[]>, ConsumerRecord<K, V>> taken = new LinkedHashMap<>();
 
-    private @Nullable TransactionalShareConsumer<byte[], byte[]> consumer;
     private @Nullable ShareOutputs<P, Q> outputs;
 
-    /** The acknowledgements that have left the consumer, and are not committed. */
-    private @Nullable ShareAcknowledgements pending;
+    /** A poll that outlasts its locks costs each record a delivery, so the loop begins with one record. */
+    private int room = 1;
 
-    private Deadline locks = Deadline.in(Duration.ofMillis(DEFAULT_LOCK_MILLIS));
-    private boolean mustReplace;
+    /** Whether a record has caused the failure of this transaction, and no other system. */
+    private boolean isBlamed;
 
-    ShareSource(
-            ShareStart start,
-            ConsumerRenewal renewal,
-            Deserializer<K> keys,
-            Deserializer<V> values,
-            LoopProducer<P, Q> producer,
-            Wakeup wakeup) {
-        this.start = start;
-        this.renewal = renewal;
+    /** With renewed locks, a record that always fails would hold the member for ever. */
+    private boolean renews;
+
+    private boolean isSearching;
+
+    ShareSource(LoopParts<P, Q> parts, ShareMember member, Deserializer<K> keys, Deserializer<V> values) {
+        this.parts = parts;
+        this.member = member;
         this.keys = keys;
         this.values = values;
-        this.producer = producer;
-        this.wakeup = wakeup;
+        this.lagQuestion =
+                new RepeatedQuestion<>(deadline -> parts.admin.groups().shareOffsets(parts.input.groupId(), deadline));
     }
 
     @Override
+    public void open() {
+        member.open();
+    }
+
+    /** A pause finishes the acquired records, because a release would cost them a delivery. */
+    @Override
     public List<ConsumerRecord<K, V>> poll(Duration timeout, int limit) {
-        recover();
-        Deadline deadline = Deadline.in(timeout);
-        while (acquired.isEmpty()) {
-            start.checkTopicsInBackground();
-            consumer().limitAcquisition(limit);
-            acquired.addAll(
-                    Polls.records(consumer().poll(deadline.within(Wakeup.STEP).remaining())));
-            locks = Deadline.in(
-                    Duration.ofMillis(consumer().acquisitionLockTimeoutMs().orElse(DEFAULT_LOCK_MILLIS)));
-            if (deadline.hasPassed() || wakeup.isSet()) {
-                break;
-            }
-            if (acquired.isEmpty()) {
-                // A refused consumer may report nothing, so a long wait must look for itself.
-                recover();
-            }
+        open();
+        keepRecords();
+        lagQuestion.poll(LAG_INTERVAL).flatMap(Answer::value).ifPresent(this::publishStatus);
+        if (member.acquired.isEmpty()) {
+            isSearching = false;
+            member.acquire(timeout, parts.status.isPaused() ? 0 : Math.min(limit, room));
         }
-        return take(limit);
+        return copies(Math.min(limit, room));
     }
 
-    private void recover() {
-        if (consumer != null && renewal.beginIfDue(this::memberId)) {
-            closeConsumer(ConsumerRenewal.CLOSE_TIMEOUT);
-        }
-        if (mustReplace || (!acquired.isEmpty() && locks.hasPassed())) {
-            closeConsumer(producer.settings().closeTimeout());
-            mustReplace = false;
-        }
-        if (consumer == null) {
-            renewal.requireAccess();
-            consumer = start.newConsumer();
-            renewal.watch(consumer.metrics().values());
-        }
-        if (pending != null) {
-            consumer().takeBack(pending);
-            pending = null;
-        }
+    private void publishStatus(Map<TopicPartition, Optional<SharePartitionOffsetInfo>> offsets) {
+        parts.status.publish(offsets.entrySet().stream()
+                .filter(each -> parts.input.topics().contains(each.getKey().topic()))
+                .map(each -> new PartitionStatus(
+                        each.getKey(),
+                        each.getValue()
+                                .map(SharePartitionOffsetInfo::startOffset)
+                                .orElse(-1L),
+                        each.getValue().flatMap(SharePartitionOffsetInfo::lag).orElse(-1L),
+                        null))
+                .toList());
     }
 
-    private String memberId() {
-        return consumer().shareGroupMetadata().fold(ShareGroupMetadata::memberId, unknown -> "");
+    @Override
+    public void keepRecords() {
+        if (renews) {
+            member.renewIfDue();
+        }
     }
 
     /** An unreadable record fails the call only when the member has no other records, which would use up deliveries. */
-    private List<ConsumerRecord<K, V>> take(int limit) {
+    private List<ConsumerRecord<K, V>> copies(int limit) {
         SerializationException unreadable = null;
-        for (ConsumerRecord<byte[], byte[]> record : acquired) {
+        for (ConsumerRecord<byte[], byte[]> record : member.acquired) {
             try {
                 taken.put(record, deserialize(record));
             } catch (RuntimeException e) {
@@ -160,66 +145,74 @@ final class ShareSource<K, V, P, Q> implements Source<K, V, ShareOutputs<P, Q>> 
     }
 
     @Override
-    public ShareOutputs<P, Q> outputs() {
-        outputs = new ShareOutputs<>(producer.sender(), List.copyOf(taken.values()));
+    public void take(int count) {
+        // The poll has taken them.
+    }
+
+    /** {@return the outputs for the records of the last poll} */
+    ShareOutputs<P, Q> outputs() {
+        outputs = new ShareOutputs<>(parts.producer.sender(isSearching), List.copyOf(taken.values()));
         return outputs;
     }
 
     @Override
     public void addTo(Transaction<?, ?> transaction) {
         ShareOutputs<P, Q> decided = Objects.requireNonNull(outputs);
-        try {
-            taken.forEach((record, copy) -> consumer().acknowledge(record, decided.typeOf(copy)));
-        } finally {
-            // The consumer would send each acknowledgement that it keeps, and so accept a record without its outputs.
-            pending = consumer().acknowledgementsForTransaction().orElseThrow();
-        }
-        transaction
-                .sendShareAcknowledgementsToTransaction(
-                        pending, consumer().shareGroupMetadata().orElseThrow())
-                .orElseThrow();
+        // While an output fails, the acknowledgements stay out of the transaction, so that the member can renew.
+        transaction.flush().orElseThrow();
+        Map<ConsumerRecord<byte[], byte[]>, AcknowledgeType> types = new LinkedHashMap<>();
+        taken.forEach((record, copy) -> types.put(record, decided.typeOf(copy)));
+        member.acknowledge(transaction, types);
     }
 
     @Override
     public void committed() {
-        acquired.removeAll(taken.keySet());
+        room = Math.max(room, 2 * taken.size());
+        member.committed(taken.keySet());
         taken.clear();
-        pending = null;
+    }
+
+    @Override
+    public void suspect(Source.Scope records, Throwable failure) {
+        room = Math.max(1, taken.size() / 2);
+        isSearching = true;
+        isBlamed = !(failure instanceof TimeoutException) && !LoopErrors.isOutage(failure);
+    }
+
+    @Override
+    public boolean backsOffAlone() {
+        return false;
+    }
+
+    @Override
+    public boolean isSearching() {
+        return isSearching;
     }
 
     @Override
     public void failed(Ending ending) {
-        mustReplace |= ending != Ending.NOT_COMMITTED;
+        if (ending.inputOutdated() || (ending.commitSent() && !ending.aborted())) {
+            member.replace();
+        } else if (ending.aborted() && !taken.isEmpty()) {
+            member.takeBack();
+        }
+        renews = !isBlamed;
+        isBlamed = false;
         // The other records come first, so that a bad record does not hold them up.
-        acquired.removeAll(taken.keySet());
-        acquired.addAll(taken.keySet());
+        member.acquired.removeAll(taken.keySet());
+        member.acquired.addAll(taken.keySet());
         taken.clear();
     }
 
     @Override
     public TimeLimit timeLimit() {
-        return new TimeLimit("the group's share.record.lock.duration.ms", locks.limit());
+        return new TimeLimit("the group's share.record.lock.duration.ms", member.lockDuration());
     }
 
     @Override
     public void close() {
-        closeConsumer(producer.settings().closeTimeout());
+        member.close();
         Utils.closeQuietly(keys, "key deserializer");
         Utils.closeQuietly(values, "value deserializer");
-    }
-
-    /** The broker releases all records of the member. */
-    private void closeConsumer(Duration timeout) {
-        TransactionalShareConsumer<byte[], byte[]> closing = consumer;
-        if (closing != null) {
-            Utils.closeQuietly(() -> closing.close(timeout), "share consumer");
-        }
-        consumer = null;
-        pending = null;
-        acquired.clear();
-    }
-
-    private TransactionalShareConsumer<byte[], byte[]> consumer() {
-        return Objects.requireNonNull(consumer);
     }
 }

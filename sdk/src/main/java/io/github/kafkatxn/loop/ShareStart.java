@@ -6,7 +6,6 @@ import io.github.kafkatxn.internal.admin.Features;
 import io.github.kafkatxn.internal.admin.ShareGroupCorrection;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Operation;
-import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.share.TransactionalShareConsumer;
 import io.github.kafkatxn.share.internal.ShareCapability;
 import java.time.Duration;
@@ -31,16 +30,11 @@ final class ShareStart {
     private final boolean configuresGroup;
     private boolean checked;
 
-    ShareStart(LoopConsumerSettings settings, ClusterAdmin admin, boolean configuresGroup) {
-        this.settings = settings;
-        this.admin = admin;
-        this.topics = new InputTopicIds(admin, settings.topics());
+    ShareStart(LoopParts<?, ?> parts, boolean configuresGroup) {
+        this.settings = parts.input;
+        this.admin = parts.admin;
+        this.topics = parts.topics;
         this.configuresGroup = configuresGroup;
-    }
-
-    /** Throws if an input topic is missing or recreated. The consumer may never receive the new topic. */
-    void checkTopicsInBackground() {
-        topics.checkInBackground();
     }
 
     /** {@return a consumer that has subscribed} */
@@ -74,7 +68,7 @@ final class ShareStart {
         String missing = ShareCapability.missing(features.levels().keySet())
                 .orElse(transactions < 2 ? "transaction.version 2 (it is " + transactions + ")" : null);
         if (missing != null) {
-            throw new TxnException(LoopErrors.stop(
+            throw new LoopFailure(LoopErrors.stop(
                     Operation.SEND_SHARE_ACKNOWLEDGEMENTS,
                     new UnsupportedVersionException("the cluster cannot include share acknowledgements in a"
                             + " transaction (KIP-1289), because it does not have " + missing),
@@ -93,7 +87,7 @@ final class ShareStart {
         } catch (KafkaException e) {
             throw e.getCause() instanceof RetriableException temporary
                     ? temporary
-                    : new TxnException(LoopErrors.stop(
+                    : new LoopFailure(LoopErrors.stop(
                             Operation.POLL, e, "remove this cause, or configure the group with kafka-configs.sh."));
         }
     }

@@ -10,28 +10,45 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
  * The input of a loop: a consumer group or a share group. It remembers the records that it has returned until their
  * transaction is {@link #committed} or has {@link #failed}.
  *
- * <p>The methods throw a {@code TxnException}, or the exception of a Kafka client.
+ * <p>The methods throw a {@code TxnException}, a {@link LoopFailure}, or the exception of a Kafka client.
  */
-interface Source<K, V, O> {
+interface Source<K, V> {
+    /** Makes the recovery that {@link #failed} has left. Creates the consumer if there is none. */
+    void open();
+
     /**
-     * {@return the first records of a transaction; none if none arrive in time} Before it polls, it makes the recovery
-     * that {@link #failed} has left. The producer has no open transaction.
+     * {@return the first records of a transaction; none if one poll has brought none} It calls {@link #open}, because a
+     * refused consumer may report nothing. The producer has no open transaction.
      */
     List<ConsumerRecord<K, V>> poll(Duration timeout, int limit);
 
     /** {@return further records for the open transaction; none unless there is a backlog} */
     List<ConsumerRecord<K, V>> pollBacklog(Deadline deadline, int limit);
 
-    /** {@return the outputs for the records of the last poll} */
-    O outputs();
+    /** The transaction has this many of the records that the last poll has returned. A share group needs all. */
+    void take(int count);
 
     /** Adds the offsets or acknowledgements of the records to their transaction. */
     void addTo(Transaction<?, ?> transaction);
 
     void committed();
 
+    /**
+     * One of these records may be the cause of a failure. Smaller transactions will find it. {@link #failed} follows.
+     */
+    void suspect(Scope records, Throwable failure);
+
+    /** {@return whether a failed record delays only its own partition} Otherwise the whole loop must back off. */
+    boolean backsOffAlone();
+
+    /** {@return whether the records of the transaction are suspected} */
+    boolean isSearching();
+
     /** The records must come again, unless their transaction was committed after all. Does not wait or throw. */
     void failed(Ending ending);
+
+    /** Keeps the records of a failed transaction for the next attempt. The loop calls this before each long wait. */
+    default void keepRecords() {}
 
     /** {@return how long the member can keep its records without a poll} */
     TimeLimit timeLimit();
@@ -39,15 +56,20 @@ interface Source<K, V, O> {
     /** Leaves the group. */
     void close();
 
-    /** How a failed transaction has ended, as far as the input must know. */
-    enum Ending {
-        /** The transaction was not committed, and the records are still valid. */
-        NOT_COMMITTED,
-        /** The transaction may have been committed. */
-        IN_DOUBT,
-        /** It was not committed, and the loop needs a new consumer: a topic was recreated, or locks have expired. */
-        INPUT_OUTDATED
+    /** The records that can have caused a failure. */
+    enum Scope {
+        LAST_POLL,
+        TRANSACTION
     }
+
+    /**
+     * How a failed transaction has ended, as far as the input must know.
+     *
+     * @param commitSent whether the producer has tried to commit it
+     * @param aborted whether the coordinator has confirmed an abort, or there was no transaction
+     * @param inputOutdated whether the loop needs a new consumer: a topic was recreated, or locks have expired
+     */
+    record Ending(boolean commitSent, boolean aborted, boolean inputOutdated) {}
 
     /** A limit for the duration of a transaction, and the setting that changes it. */
     record TimeLimit(String setting, Duration duration) {

@@ -11,8 +11,8 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.TimeoutException;
 
 /**
- * Chooses how many records a transaction may have, so that it needs about a quarter of its time limit. Otherwise the
- * loop would repeat a transaction that is too slow for ever.
+ * Chooses how many records a transaction may have, so that the application's code needs about a quarter of its time
+ * limit. Otherwise the loop would repeat a transaction that is too slow for ever.
  */
 final class TransactionSize {
     private static final int PART_OF_LIMIT = 4;
@@ -23,24 +23,31 @@ final class TransactionSize {
     /** How often each record has exceeded the time limit in a transaction of its own. */
     private final Map<String, Integer> slowAttempts = new HashMap<>();
 
-    private int limit;
+    private final WorkTime workTime = new WorkTime();
+    private final int largest;
 
-    TransactionSize(int first) {
-        this.limit = first;
+    /** The first transaction has no measurement, and takes a whole poll. */
+    private int ofWork = Integer.MAX_VALUE;
+
+    /** Falls only if a transaction fails slowly, as under a quota. A slow commit takes as long with fewer records. */
+    private int ofBrokers = Integer.MAX_VALUE;
+
+    TransactionSize(int largest) {
+        this.largest = largest;
+    }
+
+    static Duration budget(TimeLimit allowed) {
+        return allowed.duration().dividedBy(PART_OF_LIMIT);
     }
 
     int limit() {
-        return limit;
+        return Math.min(largest, Math.min(ofWork, ofBrokers));
     }
 
-    void committed(int records, Duration duration, TimeLimit allowed) {
-        long fitting = fitting(records, duration, allowed);
-        limit = (int) (fitting < records ? fitting : Math.max(limit, Math.min(fitting, 2L * records)));
-    }
-
-    /** The application has thrown an exception. Smaller transactions commit the records beside a bad one. */
-    void threw(int records) {
-        limit = Math.max(1, records / 2);
+    void committed(int records, Duration duration, Duration work, TimeLimit allowed) {
+        ofWork = workTime.fitting(records, work, budget(allowed));
+        long inHalfTheLimit = fitting(2L * records, duration, allowed);
+        ofBrokers = (int) Math.max(ofBrokers, Math.min(inHalfTheLimit, 2L * records));
     }
 
     /**
@@ -54,7 +61,7 @@ final class TransactionSize {
             int records, String first, Duration duration, Duration work, TimeLimit allowed, TxnError error) {
         long fitting = fitting(records, duration, allowed);
         if (fitting < records) {
-            limit = (int) fitting;
+            ofBrokers = (int) fitting;
         }
         // After a timeout, the application's code may only have waited for the brokers.
         boolean isTooSlow = records == 1
@@ -62,7 +69,7 @@ final class TransactionSize {
                 && work.compareTo(allowed.duration().dividedBy(2)) > 0
                 && !(error.cause() instanceof TimeoutException);
         if (isTooSlow) {
-            limit = 1;
+            ofWork = 1;
         }
         if (!isTooSlow || slowAttempts.merge(first, 1, Integer::sum) < SLOW_ATTEMPTS) {
             return Optional.empty();
@@ -76,7 +83,7 @@ final class TransactionSize {
                 "increase " + allowed.setting() + ", or use a processor, which transforms outside of transactions."));
     }
 
-    private static long fitting(int records, Duration duration, TimeLimit allowed) {
+    private static long fitting(long records, Duration duration, TimeLimit allowed) {
         double factor = (double) allowed.duration().toNanos() / PART_OF_LIMIT / Math.max(1, duration.toNanos());
         return (long) Math.max(1, Math.min(Integer.MAX_VALUE, records * factor));
     }

@@ -12,6 +12,8 @@ import java.util.Optional;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TransactionSizeTest {
     private static final TimeLimit LIMIT = new TimeLimit("max.poll.interval.ms", ofSeconds(40));
@@ -21,19 +23,59 @@ class TransactionSizeTest {
 
     @Test
     void slowWorkGetsAQuarterOfTheLimitBeforeItFails() {
-        size.committed(500, ofSeconds(20), LIMIT);
+        committed(500, ofSeconds(20));
 
         assertThat(size.limit()).isEqualTo(250);
     }
 
     @Test
-    void quickTransactionsDoubleTheSizeAndSmallOnesDoNotLowerIt() {
-        size.threw(8);
-        size.committed(4, ofMillis(10), LIMIT);
-        assertThat(size.limit()).isEqualTo(8);
+    void aFewSlowRecordsLimitTheNextBurst() {
+        committed(1, ofMillis(1200));
+        committed(5, ofSeconds(1));
 
-        size.committed(1, ofSeconds(5), LIMIT);
-        assertThat(size.limit()).isEqualTo(8);
+        assertThat(size.limit()).isBetween(49, 50);
+    }
+
+    @Test
+    void slowCommitsDoNotLowerTheSize() {
+        size.committed(2, ofSeconds(11), ofMillis(1), LIMIT);
+
+        assertThat(size.limit()).isGreaterThan(500);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 6", "2, 9", "2, 11", "1, 11", "3, 20"})
+    void aFixedCostForEachCallDoesNotKeepTheTransactionsSmall(int first, int seconds) {
+        committed(400, ofMillis(10));
+        committed(first, ofSeconds(seconds));
+
+        for (int transaction = 0; transaction < 6; transaction++) {
+            committed(Math.min(500, size.limit()), ofSeconds(seconds));
+        }
+
+        assertThat(size.limit()).isGreaterThanOrEqualTo(500);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 200", "0, 11000", "0, 25000", "8000, 100", "14000, 1000"})
+    void theSearchForAFixedCostStaysWithinTheLimit(long ofCall, long ofRecord) {
+        int records = 1;
+        for (int transaction = 0; transaction < 50; transaction++) {
+            Duration work = ofMillis(ofCall + records * ofRecord);
+            assertThat(work).isLessThanOrEqualTo(ofSeconds(30));
+            committed(records, work);
+            records = size.limit();
+        }
+    }
+
+    @Test
+    void afterASlowFailureTheSizeDoublesUntilTheBrokersNeedHalfOfTheLimit() {
+        size.failed(400, "a", ofSeconds(40), ofMillis(1), LIMIT, REMOVED);
+        size.committed(100, ofSeconds(1), ofMillis(1), LIMIT);
+        assertThat(size.limit()).isEqualTo(200);
+
+        size.committed(200, ofSeconds(20), ofMillis(1), LIMIT);
+        assertThat(size.limit()).isEqualTo(200);
     }
 
     @Test
@@ -49,7 +91,7 @@ class TransactionSizeTest {
     void aRecordStopsTheLoopAtItsThirdSlowAttemptWhateverHappensInBetween() {
         for (String record : new String[] {"a", "b", "a", "b"}) {
             assertThat(failed(1, record, ofSeconds(50), REMOVED)).isEmpty();
-            size.committed(1, ofMillis(5), LIMIT);
+            committed(1, ofMillis(5));
         }
 
         assertThat(failed(1, "a", ofSeconds(50), REMOVED).orElseThrow().message())
@@ -68,5 +110,9 @@ class TransactionSizeTest {
 
     private Optional<TxnError> failed(int records, String first, Duration work, TxnError error) {
         return size.failed(records, first, work, work, LIMIT, error);
+    }
+
+    private void committed(int records, Duration work) {
+        size.committed(records, work, work, LIMIT);
     }
 }

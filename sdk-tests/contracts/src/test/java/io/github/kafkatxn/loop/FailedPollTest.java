@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.junit.WithKafka;
-import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import java.time.Duration;
@@ -70,18 +69,17 @@ class FailedPollTest {
                 .transactionalId("t")
                 .build();
         var input = LoopConsumerSettings.of(settings, Map.of("max.poll.records", 1), "g", List.of("in"), false);
-        Wakeup wakeup = new Wakeup();
-        LoopProducer<String, String> producer = new LoopProducer<>(
+        LoopParts<String, String> parts = new LoopParts<>(
                 settings,
                 chosen -> TransactionalProducer.create(chosen, StringSerializer::new, StringSerializer::new),
-                wakeup);
-        ClusterAdmin admin = ClusterAdmin.open(Map.of("bootstrap.servers", servers));
-        var source = new GroupSource<>(input, () -> consumer(input, failure), producer, admin, wakeup);
-        return new TransactionalLoop<>(producer, source, admin, wakeup, new TransactionSize(Integer.MAX_VALUE));
+                input);
+        var source = new GroupSource<>(parts, properties -> consumer(properties, failure), null, false);
+        return new TransactionalLoop<>(
+                parts, source, () -> new LoopOutputs<>(parts.producer.sender(false)), Integer.MAX_VALUE);
     }
 
-    private Consumer<String, String> consumer(LoopConsumerSettings input, Failure failure) {
-        return new KafkaConsumer<>(input.properties(), new StringDeserializer(), new StringDeserializer()) {
+    private Consumer<String, String> consumer(Map<String, Object> properties, Failure failure) {
+        return new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer()) {
             @Override
             public ConsumerRecords<String, String> poll(Duration timeout) {
                 ConsumerRecords<String, String> records = super.poll(timeout);

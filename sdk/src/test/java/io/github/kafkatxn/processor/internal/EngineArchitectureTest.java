@@ -72,7 +72,7 @@ class EngineArchitectureTest {
     @ArchTest
     static final ArchRule onlyProcessorsAndTheirBuilderKnowTheEngine = noClasses()
             .that()
-            .resideOutsideOfPackage(ENGINE + "..")
+            .resideOutsideOfPackages(ENGINE + "..", "io.github.kafkatxn.loop")
             .and()
             .haveNameNotMatching(".*\\.(\\w*Processor|ProcessorBuilder|TransformTester|TransformResult)")
             .should()

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.RangeAssignor;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -189,10 +190,10 @@ class LoopFaultsTest extends LoopFixture {
 
         hideCommit();
         produce(3, 4);
-        runUntil(loop, COPY, () -> errors.size() == 2);
+        runUntil(loop, COPY, () -> errors.size() == 4);
 
-        assertThat(errors.get(1).action()).isEqualTo(Action.STOP);
-        assertThat(errors.get(1).message()).contains("reports offset 1 for in-0", "has committed offset 3");
+        assertThat(errors.get(3).action()).isEqualTo(Action.STOP);
+        assertThat(errors.get(3).message()).contains("reports offset 1 for in-0", "has committed offset 3");
         assertThat(outputs()).isEqualTo(values(0, 4));
     }
 
@@ -325,6 +326,7 @@ class LoopFaultsTest extends LoopFixture {
         start();
         var loop = consume(builder(settings("t"))
                 .consumerProperty("max.poll.records", 1)
+                .consumerProperty("partition.assignment.strategy", RangeAssignor.class.getName())
                 .consumerProperty("heartbeat.interval.ms", 5));
         copy(loop, 0, 1);
         produce(1, 200);

@@ -7,11 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ShareRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.contract.support.CapturedLog;
+import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.loop.LoopBuilder;
 import io.github.kafkatxn.loop.ShareOutputs;
 import io.github.kafkatxn.loop.TransactionalLoop;
 import io.github.kafkatxn.loop.Work;
+import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
@@ -19,12 +22,14 @@ import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.InvalidRecordStateException;
+import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Deserializer;
@@ -144,6 +149,64 @@ class ShareLoopTest extends LoopFixture {
         runUntil(loop, work, () -> outputs().size() >= 2 * JOBS);
 
         assertThat(outputs()).containsExactlyInAnyOrderElementsOf(values(0, 2 * JOBS));
+    }
+
+    /** The failure lasts one and a half lock durations. */
+    @ParameterizedTest
+    @Tag("exhaustive")
+    @ValueSource(strings = {"output", "commit", "other system"})
+    void aLongFailureOfAnotherSystemUsesUpNoDelivery(String failing) {
+        start(ClusterSettings.builder().shareVersion(3).nodeProperty("group.share.record.lock.duration.ms", 6000));
+        produce(0, JOBS);
+        var loop = shareLoop();
+        runUntil(loop, work, () -> outputs().size() >= 3);
+        Optional<FaultRule> fault = switch (failing) {
+            case "output" ->
+                Optional.of(cluster.faults()
+                        .on(ApiKey.PRODUCE)
+                        .topic("out")
+                        .everyTime()
+                        .answerWith(Errors.NOT_ENOUGH_REPLICAS));
+            case "commit" ->
+                Optional.of(cluster.faults()
+                        .on(ApiKey.END_TXN)
+                        .where(EndTxnRequestData.class, EndTxnRequestData::committed)
+                        .everyTime()
+                        .answerWith(Errors.TRANSACTION_ABORTABLE));
+            default -> Optional.empty();
+        };
+
+        for (Deadline outage = Deadline.in(Duration.ofSeconds(9)); !outage.hasPassed(); ) {
+            try {
+                step(loop, (jobs, outputs) -> {
+                    work.process(jobs, outputs);
+                    if (fault.isEmpty()) {
+                        throw new OutageException("the bank is away");
+                    }
+                });
+            } catch (OutageException e) {
+                // The jobs come again.
+            }
+        }
+        fault.ifPresent(FaultRule::remove);
+
+        runUntil(loop, work, () -> outputs().size() >= JOBS);
+        assertEachJobOnce(loop);
+        assertThat(deliveries).hasSizeGreaterThan(JOBS).containsOnly((short) 1);
+    }
+
+    @Test
+    void aRefusedOutputStopsTheLoopAndNamesItsJob() {
+        startWithJobs();
+
+        runUntil(
+                shareLoop(),
+                (jobs, outputs) -> jobs.forEach(job -> outputs.send(
+                        job, new ProducerRecord<>("out", job.offset() == 9 ? "x".repeat(2 << 20) : job.value()))),
+                () -> errors.stream().anyMatch(error -> error.action() == Action.STOP));
+
+        assertThat(errors.get(errors.size() - 1).message()).contains("offset 9 of in-0");
+        assertThat(outputs()).doesNotHaveDuplicates().containsAll(values(0, 9));
     }
 
     @Test

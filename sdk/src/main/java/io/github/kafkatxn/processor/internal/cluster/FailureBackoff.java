@@ -2,13 +2,13 @@ package io.github.kafkatxn.processor.internal.cluster;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.github.kafkatxn.internal.failure.AccessRefusals;
+import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.internal.group.PermanentFailures;
 import io.github.kafkatxn.processor.internal.core.TransactionContents;
 import io.github.kafkatxn.processor.internal.rules.ClusterFailures;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
-import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import io.github.kafkatxn.producer.internal.RefusedMember;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;

@@ -1,12 +1,12 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.ReadPermissions;
 import io.github.kafkatxn.processor.internal.settings.InputTopics;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
-import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
 import io.github.kafkatxn.processor.internal.core.InputView;
@@ -7,7 +8,6 @@ import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
-import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.processor.internal.cluster.DeletedTopicSweep;
 import io.github.kafkatxn.processor.internal.core.Admission;
 import io.github.kafkatxn.processor.internal.core.Hold;
@@ -8,7 +9,6 @@ import io.github.kafkatxn.processor.internal.core.Ruling;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.MovedRecord;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
-import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.processor.WaitReason;
 import io.github.kafkatxn.processor.internal.cluster.FormerGroupQueries;
 import io.github.kafkatxn.processor.internal.core.Admission;
@@ -18,7 +19,6 @@ import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.RetryRecords;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
-import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;

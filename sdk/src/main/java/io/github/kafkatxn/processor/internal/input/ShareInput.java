@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor.internal.input;
 
 import io.github.kafkatxn.internal.client.Polls;
 import io.github.kafkatxn.internal.config.Timeouts;
+import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.ClusterCheck;
 import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
@@ -14,7 +15,6 @@ import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
 import io.github.kafkatxn.processor.internal.shell.StopSignal.Wait;
-import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.internal.group.OffsetReset;
 import io.github.kafkatxn.internal.group.PartitionStart.Reason;
 import io.github.kafkatxn.internal.topic.FirstStarts;
@@ -10,7 +11,6 @@ import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
-import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import java.util.function.ObjLongConsumer;
 
 /** Connects the {@link StartSearches} of a lane to its core and its listeners. Only the thread of the lane uses it. */

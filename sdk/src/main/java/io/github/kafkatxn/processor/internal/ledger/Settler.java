@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.ledger;
 
+import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.ledger.core.LedgerView;
@@ -9,7 +10,6 @@ import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.LogContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
-import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;

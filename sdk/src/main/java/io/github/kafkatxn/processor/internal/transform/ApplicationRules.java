@@ -1,9 +1,9 @@
 package io.github.kafkatxn.processor.internal.transform;
 
+import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.processor.internal.rules.FailureRules;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
-import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 

@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor.internal.transform;
 
 import static io.github.kafkatxn.processor.internal.core.DeadLetterGuard.FLOOD;
 
+import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.Result;
@@ -13,7 +14,6 @@ import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.RetryRecords;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
-import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import io.github.kafkatxn.tracing.internal.ContextHeaders;
 import java.util.List;
 import org.slf4j.Logger;

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.transform;
 
 import io.github.kafkatxn.internal.failure.Causes;
+import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.TransformTimeoutException;
 import io.github.kafkatxn.processor.internal.cluster.OutputTopics;
@@ -17,7 +18,6 @@ import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.LogContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
-import io.github.kafkatxn.processor.internal.shell.WarningLimiter;
 import io.github.kafkatxn.tracing.internal.ContextHeaders;
 import java.util.List;
 import org.apache.kafka.common.KafkaException;

@@ -1,4 +1,4 @@
-package io.github.kafkatxn.processor.internal.shell;
+package io.github.kafkatxn.internal.failure;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;

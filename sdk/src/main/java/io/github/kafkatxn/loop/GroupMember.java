@@ -1,0 +1,216 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.client.LostPartitions;
+import io.github.kafkatxn.internal.failure.AccessRefusals;
+import io.github.kafkatxn.internal.failure.Causes;
+import io.github.kafkatxn.internal.failure.FencingCounter;
+import io.github.kafkatxn.internal.group.Fencing;
+import io.github.kafkatxn.internal.group.MemberDefaults;
+import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Function;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.InvalidOffsetException;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
+import org.apache.kafka.common.errors.RecordDeserializationException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The consumer of a loop in a consumer group. After most failures a consumer cannot continue, so this class replaces
+ * it.
+ */
+final class GroupMember<K, V> implements ConsumerRebalanceListener {
+    private final LoopParts<?, ?> parts;
+    private final Function<Map<String, Object>, Consumer<K, V>> factory;
+    private final Positions<K, V> positions;
+    private final ConsumerRenewal renewal;
+    private final MemberDefaults defaults;
+    private final FencingCounter fencings = new FencingCounter(0);
+
+    private @Nullable Consumer<K, V> consumer;
+    private @Nullable ConsumerGroupMetadata metadata;
+    private OptionalLong failingSince = OptionalLong.empty();
+    private boolean mustReplace;
+
+    /** The exception of a call that may have moved past records without returning them. The consumer is unusable. */
+    private @Nullable KafkaException failure;
+
+    GroupMember(
+            LoopParts<?, ?> parts, Function<Map<String, Object>, Consumer<K, V>> factory, Positions<K, V> positions) {
+        this.parts = parts;
+        this.factory = factory;
+        this.positions = positions;
+        this.renewal = new ConsumerRenewal(parts.input);
+        // An application with several inputs may join their partitions by number.
+        this.defaults = new MemberDefaults(
+                parts.input.properties(), parts.input.topics().size() == 1);
+    }
+
+    /** A new consumer starts at the group's offsets, and has no records or leader epochs of a deleted topic. */
+    void replace() {
+        mustReplace = true;
+    }
+
+    /** Makes sure that there is a usable consumer. No transaction is open. */
+    void open() {
+        if (consumer != null && renewal.beginIfDue(this::memberId)) {
+            close(ConsumerRenewal.CLOSE_TIMEOUT);
+        } else if (failure != null && AccessRefusals.isRefusal(failure)) {
+            renewal.refused(memberId());
+            close(ConsumerRenewal.CLOSE_TIMEOUT);
+        } else if (failure != null || mustReplace) {
+            close();
+        }
+        if (consumer == null) {
+            renewal.requireAccess();
+            positions.forget(parts.topics.refresh());
+            Consumer<K, V> created =
+                    parts.input.create(() -> factory.apply(defaults.addedTo(parts.input.properties())));
+            consumer = created;
+            renewal.watch(created.metrics().values());
+            parts.reports.clientCreated("consumer", created::metrics);
+            change(unused -> created.subscribe(parts.input.topics(), this));
+        }
+    }
+
+    /** Polls, and passes the result to the positions. Returns the number of records. */
+    int poll(Duration timeout, boolean paused) {
+        change(current -> positions.prepare(current, paused, System.nanoTime()));
+        try {
+            ConsumerRecords<K, V> polled = call(current -> current.poll(timeout));
+            positions.polled(polled, System.nanoTime());
+            updateMetadata();
+            return polled.count();
+        } catch (InvalidOffsetException e) {
+            updateMetadata();
+            throw e;
+        }
+    }
+
+    private void updateMetadata() {
+        ConsumerGroupMetadata now = call(Consumer::groupMetadata);
+        if (Fencing.isMember(now)) {
+            metadata = now;
+            failingSince = OptionalLong.empty();
+        }
+    }
+
+    /** {@return the identity of the member at its last poll} */
+    ConsumerGroupMetadata metadata() {
+        if (metadata == null) {
+            throw new RebalanceInProgressException("the consumer has not joined the group yet");
+        }
+        return metadata;
+    }
+
+    private String memberId() {
+        return metadata == null ? "" : metadata.memberId();
+    }
+
+    /** {@return the position of the consumer; empty while the offset of the group is not known, or not stable} */
+    OptionalLong position(TopicPartition partition) {
+        return call(current -> {
+            try {
+                return OptionalLong.of(current.position(partition, Duration.ZERO));
+            } catch (TimeoutException e) {
+                return OptionalLong.empty();
+            }
+        });
+    }
+
+    boolean hasLag(TopicPartition partition) {
+        return call(current -> current.currentLag(partition)).orElse(0) > 0;
+    }
+
+    /** {@return whether the coordinator has refused a default, which the next consumer will not have} */
+    boolean fallsBackAfter(KafkaException refusal) {
+        Optional<String> fallback = defaults.dropRefused(refusal);
+        fallback.ifPresent(parts.reports::info);
+        return fallback.isPresent();
+    }
+
+    /** If a series of changes ends half-way, even by an interrupt, only a new consumer has the right state. */
+    private void change(java.util.function.Consumer<Consumer<K, V>> changes) {
+        mustReplace = true;
+        mustReplace = call(current -> {
+            changes.accept(current);
+            return false;
+        });
+    }
+
+    /** The classic consumer first takes the records of a poll, and can then fail when it prepares its next fetches. */
+    private <T> T call(Function<Consumer<K, V>, T> call) {
+        try {
+            return call.apply(Objects.requireNonNull(consumer));
+        } catch (RecordDeserializationException | InvalidOffsetException | InterruptException beforeRecords) {
+            throw beforeRecords;
+        } catch (RuntimeException e) {
+            mustReplace = true;
+            if (Causes.of(e).anyMatch(LostPartitions::isReportedBy)) {
+                throw new TxnException(LoopErrors.abortable(
+                        Action.ABORT_AND_REPLAY, new KafkaException("the member has lost a partition", e)));
+            }
+            if (e instanceof KafkaException ofClient) {
+                failure = ofClient;
+                requireOwnInstanceId(ofClient);
+            }
+            throw e;
+        }
+    }
+
+    private void requireOwnInstanceId(KafkaException e) {
+        long now = System.nanoTime();
+        failingSince = OptionalLong.of(failingSince.orElse(now));
+        if (Fencing.isDuplicateInstance(e, fencings, failingSince.getAsLong(), LoopEngine.FOR_EVER, now)) {
+            throw new LoopFailure(LoopErrors.stop(
+                    Operation.POLL,
+                    e,
+                    "give each instance its own group.instance.id. Another running member of the group "
+                            + parts.input.groupId() + " has the same group.instance.id="
+                            + parts.input.properties().get(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG) + "."));
+        }
+    }
+
+    @Override
+    public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+        positions.assigned(Objects.requireNonNull(consumer), partitions, parts.topics::wasRecreated, System.nanoTime());
+    }
+
+    /** Kafka also calls this method for lost partitions. */
+    @Override
+    public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+        positions.revoked(partitions);
+    }
+
+    void close() {
+        close(parts.producer.settings().closeTimeout());
+    }
+
+    private void close(Duration timeout) {
+        Consumer<K, V> closing = consumer;
+        if (closing != null) {
+            Utils.closeQuietly(() -> closing.close(CloseOptions.timeout(timeout)), "consumer");
+        }
+        consumer = null;
+        failure = null;
+        mustReplace = false;
+        positions.revokedAll();
+    }
+}

@@ -1,0 +1,153 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.Answers;
+import io.github.kafkatxn.internal.config.ConfigVariables;
+import io.github.kafkatxn.internal.group.CommitProof;
+import io.github.kafkatxn.internal.group.CommitProof.Finding;
+import io.github.kafkatxn.internal.group.FirstStart;
+import io.github.kafkatxn.internal.topic.FirstStarts;
+import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.producer.Transaction;
+import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
+import io.github.kafkatxn.producer.internal.StableOffsets;
+import io.github.kafkatxn.result.Operation;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+
+/** Writes the offsets of a loop: with records, without records, and as the probe of a {@link CommitProof}. */
+final class GroupOffsets {
+    private final LoopParts<?, ?> parts;
+    private final Positions<?, ?> positions;
+    private final GroupMember<?, ?> member;
+    private final FirstStarts<TopicPartition> firstStarts;
+
+    GroupOffsets(LoopParts<?, ?> parts, Positions<?, ?> positions, GroupMember<?, ?> member) {
+        this.parts = parts;
+        this.positions = positions;
+        this.member = member;
+        this.firstStarts = GroupStarts.firstStarts(parts, Function.identity());
+    }
+
+    /** Sends the offsets of the records, and returns them as they were sent. */
+    Map<TopicPartition, OffsetAndMetadata> addTo(Transaction<?, ?> transaction) {
+        Map<TopicPartition, OffsetAndMetadata> offsets = marked(positions.offsets());
+        send(transaction, offsets);
+        return offsets;
+    }
+
+    /** Commits the offsets without records that are due. */
+    void storePositions() {
+        Map<TopicPartition, OffsetAndMetadata> offsets = marked(positions.unstored(System.nanoTime()));
+        offsets.putAll(positions.renewals(
+                partitions -> present(stableOffsets(partitions, deadline()).values()), System.nanoTime()));
+        if (!offsets.isEmpty()) {
+            send(parts.producer.begin(), offsets);
+            parts.producer.commit();
+            positions.stored(offsets, System.nanoTime());
+        }
+    }
+
+    /** Finds out where the partitions in doubt continue, or throws. */
+    void settleDoubts() {
+        Map<TopicPartition, OffsetAndMetadata> probe = positions.probe();
+        if (probe.isEmpty()) {
+            return;
+        }
+        Optional<Node> coordinator = write(probe);
+        Optional<CommitProof> proof = positions.proof();
+        Finding finding = null;
+        do {
+            Map<TopicPartition, OffsetAndMetadata> offsets = fetch(coordinator, probe.keySet());
+            // The loop does not poll meanwhile. Only another write shows that no new owner has committed these offsets.
+            coordinator = proof.isPresent() ? write(probe) : coordinator;
+            finding = positions
+                    .answered(offsets, finding != null, System.nanoTime())
+                    .orElse(null);
+        } while (finding == Finding.NEEDS_PROBE);
+        if (finding == Finding.COMMITTED || finding == Finding.NOT_COMMITTED) {
+            parts.reports.settled(finding == Finding.COMMITTED);
+        } else if (finding != null) {
+            // The deletion of a topic removes its offsets, too.
+            parts.topics.requireUnchanged(topicsOf(probe));
+            throw finding == Finding.CONTRADICTED
+                    ? proof.orElseThrow().contradiction()
+                    : new LoopFailure(
+                            LoopErrors.stop(
+                                    Operation.POLL,
+                                    new KafkaException(proof.orElseThrow().lostOffsets()),
+                                    "compare the outputs with the input, and set the offsets of the group before the next start."));
+        }
+    }
+
+    private Optional<Node> write(Map<TopicPartition, OffsetAndMetadata> probe) {
+        send(parts.producer.begin(), probe);
+        return parts.producer.abortProbe();
+    }
+
+    /** With unknown internals of kafka-clients, the producer does not know the coordinator. */
+    private Map<TopicPartition, OffsetAndMetadata> fetch(Optional<Node> coordinator, Set<TopicPartition> partitions) {
+        Deadline deadline = deadline();
+        if (coordinator.isPresent()) {
+            try (StableOffsets offsets = new StableOffsets(
+                    ConfigVariables.forClient(parts.producer.settings().properties()))) {
+                return offsets.fetch(coordinator.get(), parts.input.groupId(), partitions, deadline);
+            }
+        }
+        return present(parts.admin
+                .repeat(deadline, () -> stableOffsets(partitions, deadline).all(), Answer.Kind.UNAVAILABLE)
+                .get());
+    }
+
+    private Answers<TopicPartition, Optional<OffsetAndMetadata>> stableOffsets(
+            Collection<TopicPartition> partitions, Deadline deadline) {
+        return parts.admin.groups().stableOffsets(parts.input.groupId(), partitions, deadline);
+    }
+
+    private static Map<TopicPartition, OffsetAndMetadata> present(
+            Map<TopicPartition, Optional<OffsetAndMetadata>> answers) {
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+        answers.forEach((partition, offset) -> offset.ifPresent(found -> offsets.put(partition, found)));
+        return offsets;
+    }
+
+    /** Adds the metadata of a {@link FirstStart}. */
+    private Map<TopicPartition, OffsetAndMetadata> marked(Map<TopicPartition, OffsetAndMetadata> offsets) {
+        var starts = firstStarts.of(offsets.keySet());
+        offsets.replaceAll((partition, offset) -> parts.admin
+                .answer(Objects.requireNonNull(starts.get(partition)), deadline())
+                .get()
+                .mark(offset));
+        return offsets;
+    }
+
+    /** Sends offsets with the topic ids and the group metadata of the last poll. */
+    private void send(Transaction<?, ?> transaction, Map<TopicPartition, OffsetAndMetadata> offsets) {
+        transaction
+                .sendOffsetsToTransaction(offsets, member.metadata(), parts.topics.ids())
+                .orElseThrow();
+        OffsetsPath path = transaction.offsetsPath().orElseThrow();
+        if (path == OffsetsPath.TRANSACTION_VERSION_1 || path == OffsetsPath.UNKNOWN_CLIENT) {
+            // KafkaProducer has sent them by name, so neither it nor the broker has compared the ids.
+            parts.topics.requireUnchanged(topicsOf(offsets));
+        }
+    }
+
+    private static Set<String> topicsOf(Map<TopicPartition, OffsetAndMetadata> offsets) {
+        return offsets.keySet().stream().map(TopicPartition::topic).collect(Collectors.toSet());
+    }
+
+    private static Deadline deadline() {
+        return Deadline.in(RepeatedQuestion.CALL_TIMEOUT);
+    }
+}

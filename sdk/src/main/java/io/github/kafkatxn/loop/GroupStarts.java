@@ -1,0 +1,121 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.group.OffsetReset;
+import io.github.kafkatxn.internal.group.PartitionStart.Reason;
+import io.github.kafkatxn.internal.topic.FirstStarts;
+import io.github.kafkatxn.internal.topic.OffsetsByTopicId;
+import io.github.kafkatxn.internal.topic.StartSearches;
+import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.loop.PartitionPosition.Stage;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.consumer.InvalidOffsetException;
+import org.apache.kafka.clients.consumer.LogTruncationException;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
+import org.apache.kafka.common.TopicPartition;
+
+/** Asks the consumer and the brokers where the partitions of a loop start. No transaction is open. */
+final class GroupStarts<K, V> {
+    /** Each missing position makes the consumer check all partitions. That may take a tenth of the loop's time. */
+    private static final int PAUSE_FACTOR = 10;
+
+    private final LoopParts<?, ?> parts;
+    private final Positions<K, V> positions;
+    private final GroupMember<K, V> member;
+    private final StartSearches<PartitionPosition<K, V>> searches;
+    private final OffsetReset configured;
+    private Deadline nextLookup = Deadline.in(Duration.ZERO);
+
+    GroupStarts(LoopParts<?, ?> parts, Positions<K, V> positions, GroupMember<K, V> member) {
+        this.parts = parts;
+        this.positions = positions;
+        this.member = member;
+        this.configured = parts.input.offsetReset();
+        this.searches = new StartSearches<>(
+                parts.admin,
+                firstStarts(parts, position -> position.partition),
+                position -> position.stage == Stage.LOST,
+                (cause, line) -> parts.reports.warn(cause.getClass(), line));
+    }
+
+    static <P> FirstStarts<P> firstStarts(LoopParts<?, ?> parts, Function<P, TopicPartition> partitionOf) {
+        return new FirstStarts<>(
+                parts.admin,
+                parts.input.groupId(),
+                partitionOf.andThen(partition -> new FirstStarts.TopicId(
+                        partition.topic(), parts.topics.ids().get(partition.topic()))),
+                topic -> parts.input.offsetReset().isLatest() && !parts.topics.wasRecreated(topic.name()));
+    }
+
+    /** Takes the stable offsets that the consumer has fetched. Can throw what {@link #invalid} handles. */
+    void takeFetched() {
+        if (!nextLookup.hasPassed()) {
+            return;
+        }
+        long wasted = 0;
+        for (PartitionPosition<K, V> position : positions.in(Stage.FETCHING)) {
+            long start = System.nanoTime();
+            OptionalLong offset = position.seek == null ? member.position(position.partition) : OptionalLong.empty();
+            wasted += offset.isEmpty() ? System.nanoTime() - start : 0;
+            offset.ifPresent(found -> positions.fetched(position, found));
+        }
+        nextLookup = Deadline.in(Duration.ofNanos(PAUSE_FACTOR * wasted)).within(Duration.ofSeconds(1));
+    }
+
+    /** If this method fails, the next poll reports the partitions again. */
+    void invalid(InvalidOffsetException invalid) {
+        // The consumer can meet a recreated topic before the loop has seen its id.
+        parts.topics.requireUnchanged(
+                invalid.partitions().stream().map(TopicPartition::topic).collect(Collectors.toSet()));
+        Map<TopicPartition, Long> before =
+                invalid instanceof OffsetOutOfRangeException range ? range.offsetOutOfRangePartitions() : Map.of();
+        Map<TopicPartition, OffsetAndMetadata> diverged =
+                invalid instanceof LogTruncationException truncated ? truncated.divergentOffsets() : Map.of();
+        for (TopicPartition partition : invalid.partitions()) {
+            long from = before.getOrDefault(partition, -1L);
+            OffsetAndMetadata divergence = diverged.get(partition);
+            positions.invalid(partition, from).ifPresent(position -> {
+                if (divergence != null) {
+                    searches.truncated(position, partition, from, divergence.offset());
+                } else {
+                    searches.search(
+                            position, partition, from < 0 ? Reason.NO_OFFSET : Reason.OUT_OF_RANGE, from, configured);
+                }
+            });
+        }
+    }
+
+    /** Takes the starts that the brokers have named, and asks for the missing ones. */
+    void search() {
+        fetchByTopicId(positions.in(Stage.FETCHING_BY_ID));
+        searches.poll(
+                (position, start) -> {
+                    parts.reports.start(start, configured);
+                    positions.startAt(position, start, configured, System.nanoTime());
+                },
+                System.nanoTime(),
+                System.currentTimeMillis());
+    }
+
+    private void fetchByTopicId(List<PartitionPosition<K, V>> recreated) {
+        if (recreated.isEmpty()) {
+            return;
+        }
+        Map<TopicPartition, OffsetAndMetadata> offsets = new OffsetsByTopicId(parts.input.properties())
+                .fetch(recreated.stream().map(position -> position.partition).collect(Collectors.toSet()));
+        for (PartitionPosition<K, V> position : recreated) {
+            OffsetAndMetadata offset = offsets.get(position.partition);
+            if (offset != null) {
+                positions.continueAt(position, offset);
+            } else {
+                positions.withoutOffset(position);
+                searches.search(position, position.partition, Reason.RECREATED, -1, configured);
+            }
+        }
+    }
+}

@@ -1,0 +1,346 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.failure.AccessRefusals;
+import io.github.kafkatxn.internal.failure.AcknowledgementErrors;
+import io.github.kafkatxn.internal.group.PermanentFailures;
+import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.loop.Source.TimeLimit;
+import io.github.kafkatxn.producer.Transaction;
+import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnException;
+import io.github.kafkatxn.result.TxnResult;
+import io.github.resilience4j.core.IntervalFunction;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InterruptException;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the calls of both forms of a loop: one transaction for each, and its end after a failure. */
+final class LoopEngine<K, V> {
+    static final Duration FOR_EVER = Duration.ofDays(100 * 365);
+
+    /** How long a transaction takes further polls of a backlog. A commit for each poll is ten times slower. */
+    private static final Duration BACKLOG_TIME = Duration.ofMillis(250);
+
+    /** A call that knows of a problem waits at most this long, because other topics may still have records. */
+    private static final Duration WAIT_WITH_PROBLEM = Duration.ofSeconds(1);
+
+    private static final IntervalFunction BACKOFF = IntervalFunction.ofExponentialRandomBackoff(10, 2, 0.2, 5_000);
+
+    /** Passes records to the application. */
+    interface Code<K, V, E extends Exception> {
+        /**
+         * Sends the outputs of at least the first record. Adds the finished records to the source and to the progress.
+         *
+         * @return whether the transaction can take further records
+         */
+        boolean run(List<ConsumerRecord<K, V>> records, TransactionProgress progress) throws E;
+
+        /** {@return the result of the call, after an output of the only record of a transaction was refused} */
+        default TxnError refusedAlone(String position, TxnError refusal) {
+            return LoopErrors.refusedOutput(position, refusal);
+        }
+    }
+
+    private final LoopParts<?, ?> parts;
+    private final Wakeup wakeup;
+    private final Source<K, V> source;
+    private final TransactionSize size;
+    private final Runnable onClose;
+    private final AccessRefusals refusals = new AccessRefusals(FOR_EVER);
+    private final PermanentFailures permanentFailures;
+
+    /** Held during a call, so that {@link #close()} can wait for it. Guards the fields below and all parts. */
+    private final ReentrantLock lock = new ReentrantLock();
+
+    private volatile boolean closed;
+    private boolean hasStarted;
+    private boolean hasEnded;
+    private @Nullable TxnError stop;
+
+    /** Since the last commit. */
+    private int failures;
+
+    private Deadline backoff = Deadline.in(Duration.ZERO);
+
+    LoopEngine(LoopParts<?, ?> parts, Source<K, V> source, int maxRecords, Runnable onClose) {
+        this.parts = parts;
+        this.wakeup = parts.wakeup;
+        this.source = source;
+        this.size = new TransactionSize(maxRecords);
+        this.onClose = onClose;
+        this.permanentFailures = new PermanentFailures(parts.input.groupId());
+    }
+
+    <E extends Exception> TxnResult<Committed> transact(Duration timeout, Code<K, V, E> code) throws E {
+        if (timeout.isNegative()) {
+            throw new IllegalArgumentException("timeout=" + timeout + " must not be negative");
+        }
+        if (lock.isHeldByCurrentThread() || !lock.tryLock()) {
+            throw new IllegalStateException(closed ? "The loop is closed" : "Another call of this loop is running");
+        }
+        try {
+            if (stop != null) {
+                throw new TxnException(stop);
+            }
+            if (closed) {
+                throw new IllegalStateException("The loop is closed");
+            }
+            return attempt(timeout.compareTo(FOR_EVER) < 0 ? timeout : FOR_EVER, code);
+        } finally {
+            wakeup.clear();
+            lock.unlock();
+        }
+    }
+
+    private <E extends Exception> TxnResult<Committed> attempt(Duration timeout, Code<K, V, E> code) throws E {
+        TransactionProgress progress = new TransactionProgress();
+        try {
+            List<ConsumerRecord<K, V>> records = awaitRecords(timeout);
+            wakeup.throwIfStopped();
+            return records.isEmpty() ? idle() : TxnResult.success(commit(records, code, progress));
+        } catch (LoopFailure e) {
+            return failure(undo(null, false).orElse(e.error));
+        } catch (Throwable e) {
+            boolean isOfCaller = progress.isInWork || e instanceof InterruptException;
+            if (!isOfCaller && (e instanceof KafkaException || e instanceof TxnException)) {
+                return clientFailed(LoopErrors.of((RuntimeException) e), code, progress);
+            }
+            // After an unknown failure of a poll, the consumer may have moved past records that it has not returned.
+            undo(null, !isOfCaller).ifPresent(this::stop);
+            backOff(isOfCaller);
+            throw e;
+        }
+    }
+
+    private List<ConsumerRecord<K, V>> awaitRecords(Duration timeout) {
+        do {
+            source.keepRecords();
+            wakeup.pause(backoff.within(Wakeup.STEP).remaining());
+        } while (!backoff.hasPassed() && !wakeup.isSet());
+        if (wakeup.isSet()) {
+            return List.of();
+        }
+        parts.producer.prepare();
+        source.open();
+        Deadline deadline = Deadline.in(timeout);
+        Deadline withProblem = Deadline.in(WAIT_WITH_PROBLEM);
+        List<ConsumerRecord<K, V>> records;
+        do {
+            parts.topics.checkInBackground();
+            records = source.poll(deadline.within(Wakeup.STEP).remaining(), size.limit());
+            started();
+        } while (records.isEmpty()
+                && !deadline.hasPassed()
+                && !wakeup.isSet()
+                && !(withProblem.hasPassed() && parts.topics.problem().isPresent()));
+        return records;
+    }
+
+    private void started() {
+        if (!hasStarted) {
+            hasStarted = true;
+            refusals.started(System.nanoTime());
+            permanentFailures.succeeded();
+            parts.reports.started();
+        }
+    }
+
+    private TxnResult<Committed> idle() {
+        KafkaException problem = parts.topics.problem().orElse(null);
+        if (problem == null) {
+            parts.status.succeeded(false);
+        }
+        return problem == null || wakeup.isSet()
+                ? TxnResult.success(Committed.NOTHING)
+                : failure(judge(LoopErrors.of(problem)));
+    }
+
+    private <E extends Exception> Committed commit(
+            List<ConsumerRecord<K, V>> first, Code<K, V, E> code, TransactionProgress progress) throws E {
+        Transaction<?, ?> transaction = parts.producer.begin();
+        progress.budget = Deadline.in(TransactionSize.budget(timeLimit()));
+        progress.firstRecord = LoopErrors.position(first.get(0));
+        Deadline backlog = progress.budget.within(BACKLOG_TIME);
+        List<ConsumerRecord<K, V>> records = first;
+        while (!records.isEmpty()) {
+            boolean continues = run(code, records, progress)
+                    && !backlog.hasPassed()
+                    && !wakeup.isSet()
+                    && !parts.status.isPaused()
+                    && transaction.failure().isEmpty();
+            records = continues ? source.pollBacklog(backlog, size.limit() - progress.records) : List.of();
+        }
+        wakeup.throwIfStopped();
+        source.addTo(transaction);
+        long outputs = parts.producer.commit().records();
+        size.committed(progress.records, progress.duration(), progress.work, timeLimit());
+        source.committed();
+        failures = 0;
+        refusals.committedRecords();
+        parts.status.succeeded(true);
+        parts.reports.committed(progress);
+        return new Committed(progress.records, outputs, transaction.offsetsPath());
+    }
+
+    private <E extends Exception> boolean run(
+            Code<K, V, E> code, List<ConsumerRecord<K, V>> records, TransactionProgress progress) throws E {
+        long start = System.nanoTime();
+        parts.status.codeBegins(records.get(0), start);
+        progress.isInWork = true;
+        boolean continues;
+        try {
+            continues = code.run(records, progress);
+        } finally {
+            parts.producer.closeSender();
+            parts.status.codeEnded();
+        }
+        requireNoInterrupt();
+        progress.isInWork = false;
+        progress.work = progress.work.plusNanos(System.nanoTime() - start);
+        return continues;
+    }
+
+    /** Code that is interrupted often restores the flag and returns, without its remaining outputs. */
+    static void requireNoInterrupt() {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new InterruptException("The thread was interrupted during the application's code, which may have"
+                    + " left out outputs. The loop has aborted the transaction, and its records come again");
+        }
+    }
+
+    private TxnResult<Committed> clientFailed(TxnError failure, Code<K, V, ?> code, TransactionProgress progress) {
+        boolean isRefused = progress.records > 0 && failure.recordLevel();
+        Optional<TxnError> ofRecords = progress.records == 0 ? Optional.empty() : examine(failure, code, progress);
+        TxnError error =
+                undo(failure, isInputOutdated(failure)).or(() -> ofRecords).orElseGet(() -> judge(failure));
+        backOff(isRefused);
+        // A wakeup can end a wait for the brokers.
+        boolean isWoken = error.action() != Action.STOP && wakeup.isSet() && progress.records == 0;
+        return isWoken ? TxnResult.success(Committed.NOTHING) : failure(error);
+    }
+
+    /** Makes the next transactions smaller if that can help. Returns the error if a record has caused the failure. */
+    private Optional<TxnError> examine(TxnError failure, Code<K, V, ?> code, TransactionProgress progress) {
+        // A broker refuses whole batches, so only a record that was alone is to blame.
+        if (failure.recordLevel() && progress.records == 1) {
+            return Optional.of(code.refusedAlone(progress.firstRecord, failure));
+        }
+        if (failure.recordLevel() || LoopErrors.isUndelivered(failure)) {
+            source.suspect(Source.Scope.TRANSACTION, failure.cause());
+        }
+        if (failure.recordLevel()) {
+            return Optional.of(LoopErrors.whileSearching(failure));
+        }
+        parts.reports.failed(progress, failure);
+        return size.failed(
+                progress.records, progress.firstRecord, progress.duration(), progress.work, timeLimit(), failure);
+    }
+
+    /** {@return the error of a Kafka client for the caller} It is a {@code STOP} only if it would stop a processor. */
+    private TxnError judge(TxnError error) {
+        long now = System.nanoTime();
+        parts.status.clusterFailed(error);
+        if (error.recordLevel()
+                || permanentFailures.isPermanent(
+                        error, each -> PermanentFailures.isMisconfigured(each, refusals, now))) {
+            return LoopErrors.forCaller(error);
+        }
+        String problem = permanentFailures.hiddenProblem(error.cause(), now);
+        if (problem != null) {
+            return LoopErrors.stop(error.operation(), error.cause(), "correct the configuration. " + problem + ".");
+        }
+        return error.action() == Action.STOP ? LoopErrors.withNewClient(error) : LoopErrors.forCaller(error);
+    }
+
+    private TxnResult<Committed> failure(TxnError error) {
+        if (error.action() == Action.STOP) {
+            stop(error);
+        }
+        return TxnResult.failure(error);
+    }
+
+    /**
+     * Ends the transaction, and makes its records come again.
+     *
+     * @param error null unless a Kafka client has failed
+     * @return the reason to stop, if there is one
+     */
+    private Optional<TxnError> undo(@Nullable TxnError error, boolean inputOutdated) {
+        LoopProducer.End end = parts.producer.end(error);
+        source.failed(new Source.Ending(end.commitSent(), end.aborted(), inputOutdated));
+        return end.stop();
+    }
+
+    private void backOff(boolean ofRecords) {
+        if (!ofRecords || !source.backsOffAlone()) {
+            backoff = Deadline.in(Duration.ofMillis(BACKOFF.apply(Math.min(++failures, 20))));
+        }
+    }
+
+    private static boolean isInputOutdated(TxnError error) {
+        return error.action() == Action.ABORT_AND_RESET_POSITIONS
+                || (error.operation() == Operation.SEND_SHARE_ACKNOWLEDGEMENTS
+                        && AcknowledgementErrors.isLockLost(error.cause()));
+    }
+
+    private TimeLimit timeLimit() {
+        return new TimeLimit("transaction.timeout.ms", parts.producer.settings().transactionTimeout())
+                .orShorter(source.timeLimit());
+    }
+
+    /** Leaves the group at once, so that the other members continue, even if the application does not close. */
+    private void stop(TxnError reason) {
+        stop = reason;
+        closeClients();
+    }
+
+    LoopStatus status() {
+        return parts.status;
+    }
+
+    void wakeup() {
+        wakeup.set();
+        parts.producer.wakeup();
+    }
+
+    void close() {
+        if (lock.isHeldByCurrentThread()) {
+            throw new IllegalStateException("The code of a transaction cannot close its loop. Close it afterwards");
+        }
+        closed = true;
+        wakeup();
+        lock.lock();
+        try {
+            closeClients();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void closeClients() {
+        if (hasEnded) {
+            return;
+        }
+        hasEnded = true;
+        // An interrupt would keep the consumer from leaving its group.
+        boolean interrupted = Thread.interrupted();
+        try (parts.admin) {
+            parts.producer.close();
+            source.close();
+            onClose.run();
+        } finally {
+            parts.status.publish(List.of());
+            parts.reports.close();
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+}

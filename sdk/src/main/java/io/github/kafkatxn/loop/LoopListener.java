@@ -1,0 +1,52 @@
+package io.github.kafkatxn.loop;
+
+import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * Hears what becomes of the partitions and the work of a loop in a consumer group. An application needs that to keep
+ * state in memory, such as a counter for each partition.
+ *
+ * <p>After the application's code has run, the listener hears exactly one of {@link #onCommitted}, {@link #onAborted}
+ * and {@link #onUnknown}. It hears that before any other event, and before the code runs in another transaction. After
+ * a commit in doubt, a later call of {@code transact} reports the outcome.
+ *
+ * <p>The thread that calls {@code transact} or {@code close} calls these methods, and never during the application's
+ * code. Their time counts towards {@code max.poll.interval.ms}. If one throws, the listener hears nothing more, and the
+ * loop returns {@code STOP} before it runs the code again.
+ */
+interface LoopListener {
+    /**
+     * The loop is about to read a partition. No transaction of an earlier owner can still commit, so load its state
+     * now.
+     *
+     * @param partition the partition
+     * @param offset where the loop begins. It can be above the last offset of {@link #onCommitted}, if only transaction
+     *     markers or deleted records lie between them
+     */
+    default void onAssigned(TopicPartition partition, long offset) {}
+
+    /**
+     * The loop no longer reads a partition, so drop its state. The group has taken it, its topic was recreated, or the
+     * loop has closed or replaced its consumer. Another member may read it already.
+     *
+     * @param partition a partition of {@link #onAssigned}
+     */
+    default void onRevoked(TopicPartition partition) {}
+
+    /**
+     * The work since the last outcome is committed.
+     *
+     * @param offsets for each partition of the transaction, the offset of the next record; unmodifiable
+     */
+    default void onCommitted(Map<TopicPartition, Long> offsets) {}
+
+    /** The work since the last outcome is not committed, and its records come again. Undo its changes. */
+    default void onAborted() {}
+
+    /**
+     * The loop cannot find out the outcome, because it has lost all partitions of the transaction. {@link #onRevoked}
+     * follows for each of them.
+     */
+    default void onUnknown() {}
+}

@@ -1,0 +1,38 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionalProducer;
+import java.util.function.Function;
+
+/**
+ * The parts that each loop has, whatever it reads.
+ *
+ * @param <K> key type of the outputs
+ * @param <V> value type of the outputs
+ */
+final class LoopParts<K, V> {
+    final Wakeup wakeup = new Wakeup();
+    final LoopConsumerSettings input;
+    final LoopReports reports;
+    final LoopStatus status;
+    final LoopProducer<K, V> producer;
+    final ClusterAdmin admin;
+    final InputTopicIds topics;
+
+    LoopParts(
+            ProducerSettings settings,
+            Function<ProducerSettings, TransactionalProducer<K, V>> producers,
+            LoopConsumerSettings input) {
+        this.input = input;
+        this.reports = new LoopReports(settings, input.shareGroup());
+        this.status = new LoopStatus(reports);
+        this.producer = new LoopProducer<>(settings, producers, wakeup, reports);
+        // A wakeup ends a wait for the brokers, but not one that a commit needs.
+        this.admin = ClusterAdmin.lasting(
+                Bootstrap.connectionProperties(input.properties()),
+                waited -> wakeup.isSet() && !producer.isInTransaction());
+        this.topics = new InputTopicIds(admin, input.topics(), wakeup);
+    }
+}

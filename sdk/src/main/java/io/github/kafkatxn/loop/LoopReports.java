@@ -1,0 +1,154 @@
+package io.github.kafkatxn.loop;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.kafkatxn.internal.failure.WarningLimiter;
+import io.github.kafkatxn.internal.group.OffsetReset;
+import io.github.kafkatxn.internal.group.PartitionStart;
+import io.github.kafkatxn.processor.Guarantee;
+import io.github.kafkatxn.processor.ProcessorListener;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.result.TxnError;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Metric;
+import org.apache.kafka.common.MetricName;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells the log and the meters what a loop does. A listener of its producer that is also a {@link ProcessorListener}
+ * hears the loop as one lane.
+ */
+final class LoopReports {
+    static final Logger LOG = LoggerFactory.getLogger(TransactionalLoop.class);
+
+    /** The numbers of the running loops. Loops that share a listener must not overwrite each other's lag. */
+    @GuardedBy("LANES")
+    private static final BitSet LANES = new BitSet();
+
+    private final WarningLimiter warnings = new WarningLimiter();
+    private final Set<String> clients = new HashSet<>();
+    private final List<ProcessorListener> listeners;
+    private final String name;
+    private final int lane;
+
+    /** The members of a share group all know the lag of the whole group. */
+    private final int laneOfLag;
+
+    private long lag;
+
+    /** The last transaction that has failed. It may turn out to be committed. */
+    private TransactionProgress unsettled = new TransactionProgress();
+
+    private boolean wasInDoubt;
+
+    LoopReports(ProducerSettings settings, boolean shareGroup) {
+        this.name = settings.transactionalId();
+        this.listeners = settings.listeners().stream()
+                .filter(ProcessorListener.class::isInstance)
+                .map(ProcessorListener.class::cast)
+                .toList();
+        synchronized (LANES) {
+            this.lane = LANES.nextClearBit(0);
+            LANES.set(lane);
+        }
+        this.laneOfLag = shareGroup ? 0 : lane;
+    }
+
+    void info(String line) {
+        LOG.info("{}: {}", name, line);
+    }
+
+    /** Logs at most one warning in a minute for each problem. */
+    void warn(Object problem, String line) {
+        if (warnings.allows(problem, System.nanoTime())) {
+            LOG.warn("{}: {}", name, line);
+        }
+    }
+
+    void started() {
+        tell(listener -> listener.onStarted(lane, Guarantee.EXACTLY_ONCE));
+    }
+
+    /** The role is "consumer" or "producer". */
+    void clientCreated(String role, Supplier<Map<MetricName, ? extends Metric>> metrics) {
+        String id = role + "-" + name;
+        clients.add(id);
+        tell(listener -> listener.onClientCreated(lane, id, metrics));
+    }
+
+    void producerRecreated(TxnError reason) {
+        tell(listener -> listener.onProducerRecreated(lane, name, reason));
+    }
+
+    void start(PartitionStart start, OffsetReset configured) {
+        String line = start.describe("loop", configured);
+        if (start.needsWarning()) {
+            LOG.warn("{}: {}", name, line);
+        } else {
+            info(line);
+        }
+        if (start.skips()) {
+            tell(listener -> listener.onSkipped(lane, start.partition(), start.unread(), start.offset()));
+        }
+        if (start.isReset()) {
+            tell(listener -> listener.onPositionReset(lane, start.partition(), start.before(), start.offset()));
+        }
+    }
+
+    void lag(long offsets) {
+        if (offsets != lag) {
+            lag = offsets;
+            tell(listener -> listener.onLag(laneOfLag, offsets));
+        }
+    }
+
+    void committed(TransactionProgress transaction) {
+        tell(listener -> listener.onProcessed(lane, transaction.records - transaction.letters.size()));
+        transaction.letters.forEach(letter ->
+                tell(listener -> listener.onDeadLetter(lane, letter.partition(), letter.offset(), letter.cause())));
+    }
+
+    void failed(TransactionProgress transaction, TxnError error) {
+        unsettled = transaction;
+        wasInDoubt = error.inDoubt();
+        tell(listener -> listener.onTransactionRetry(lane, error, transaction.records));
+    }
+
+    /** The offsets have shown the outcome of the last transaction that has failed. */
+    void settled(boolean committed) {
+        info("the offsets of the group show that the last transaction was "
+                + (committed ? "committed" : "not committed"));
+        if (wasInDoubt) {
+            tell(listener -> listener.onSettled(
+                    lane,
+                    committed ? ProcessorListener.Settlement.COMMITTED : ProcessorListener.Settlement.NOT_COMMITTED));
+        }
+        if (committed) {
+            committed(unsettled);
+        }
+    }
+
+    void close() {
+        lag(0);
+        clients.forEach(id -> tell(listener -> listener.onClientClosed(lane, id)));
+        synchronized (LANES) {
+            LANES.clear(lane);
+        }
+    }
+
+    private void tell(Consumer<ProcessorListener> event) {
+        for (ProcessorListener listener : listeners) {
+            try {
+                event.accept(listener);
+            } catch (Throwable e) {
+                LOG.warn("{}: the listener {} has thrown an exception; the loop continues", name, listener, e);
+            }
+        }
+    }
+}

@@ -1,0 +1,117 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.processor.PartitionStatus;
+import io.github.kafkatxn.processor.PartitionStatus.Wait;
+import io.github.kafkatxn.processor.WaitReason;
+import io.github.kafkatxn.result.TxnError;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shows other threads how far the partitions of a loop are, and what they wait for. Also has the pause. Thread-safe.
+ */
+final class LoopStatus {
+    private static final long SLOW = Duration.ofSeconds(1).toNanos();
+
+    private record Running(ConsumerRecord<?, ?> record, long since) {}
+
+    private record Failing(String failure, Instant since) {}
+
+    private final LoopReports reports;
+    private volatile List<PartitionStatus> partitions = List.of();
+    private volatile @Nullable Instant pausedSince;
+    private volatile @Nullable Running running;
+    private volatile @Nullable Failing failing;
+
+    LoopStatus(LoopReports reports) {
+        this.reports = reports;
+    }
+
+    synchronized void setPaused(boolean paused) {
+        if (paused != isPaused()) {
+            pausedSince = paused ? Instant.now() : null;
+        }
+    }
+
+    boolean isPaused() {
+        return pausedSince != null;
+    }
+
+    /** Only for the thread of the loop, like the next four methods. */
+    void publish(List<PartitionStatus> now) {
+        partitions = now;
+        reports.lag(now.stream()
+                .mapToLong(partition -> Math.max(0, partition.lag()))
+                .sum());
+    }
+
+    /** The application's code receives this record, or a list that begins with it. */
+    void codeBegins(ConsumerRecord<?, ?> record, long now) {
+        running = new Running(record, now);
+    }
+
+    void codeEnded() {
+        running = null;
+    }
+
+    void clusterFailed(TxnError error) {
+        Failing before = failing;
+        failing = new Failing(error.description(), before == null ? Instant.now() : before.since);
+    }
+
+    /** The loop has committed, or it reaches the brokers and has nothing to commit. */
+    void succeeded(boolean committed) {
+        if (failing != null
+                && (committed || partitions.stream().allMatch(each -> each.lag() == 0 || each.waiting() != null))) {
+            failing = null;
+        }
+    }
+
+    List<PartitionStatus> get() {
+        return partitions.stream()
+                .map(each -> new PartitionStatus(each.partition(), each.position(), each.lag(), waitOf(each)))
+                .sorted(Comparator.comparing(
+                                (PartitionStatus each) -> each.partition().topic())
+                        .thenComparingInt(each -> each.partition().partition()))
+                .toList();
+    }
+
+    private @Nullable Wait waitOf(PartitionStatus status) {
+        Instant paused = pausedSince;
+        if (paused != null) {
+            return new Wait(status.position(), WaitReason.PAUSED, paused, "", null);
+        }
+        if (status.waiting() != null) {
+            return status.waiting();
+        }
+        Running code = running;
+        if (code != null
+                && System.nanoTime() - code.since > SLOW
+                && status.partition().equals(new TopicPartition(code.record.topic(), code.record.partition()))) {
+            return new Wait(code.record.offset(), WaitReason.SLOW_TRANSFORM, instantOf(code.since), "", null);
+        }
+        Failing cluster = failing;
+        return cluster == null
+                ? null
+                : new Wait(status.position(), WaitReason.COMMIT, cluster.since, cluster.failure, null);
+    }
+
+    static Wait waitOf(Suspicion suspicion) {
+        Throwable failure = suspicion.cause().failure();
+        return new Wait(
+                suspicion.from(),
+                LoopErrors.isOutage(failure) ? WaitReason.OUTAGE : WaitReason.RETRY,
+                instantOf(suspicion.since()),
+                failure.toString(),
+                null);
+    }
+
+    private static Instant instantOf(long nanoTime) {
+        return Instant.now().minusNanos(System.nanoTime() - nanoTime);
+    }
+}

@@ -1,0 +1,390 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.client.Polls;
+import io.github.kafkatxn.internal.group.CommitProof;
+import io.github.kafkatxn.internal.group.CommitProof.Finding;
+import io.github.kafkatxn.internal.group.OffsetRenewal;
+import io.github.kafkatxn.internal.group.OffsetReset;
+import io.github.kafkatxn.internal.group.PartitionStart;
+import io.github.kafkatxn.loop.PartitionPosition.Stage;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides for a member of a consumer group where each partition is read, and which offsets are committed. It asks no
+ * broker, and has no clock. {@code LoopSimulationTest} drives it with a model of a consumer.
+ *
+ * <p>A partition is read only if nothing holds it: its {@link Stage}, records that still wait, a back-off, or a pause.
+ */
+final class Positions<K, V> {
+    /** A transaction whose commit was sent, and not confirmed. */
+    private record Doubt(Map<TopicPartition, OffsetAndMetadata> sent, CommitProof proof) {}
+
+    private final Map<TopicPartition, PartitionPosition<K, V>> owned = new LinkedHashMap<>();
+
+    /** The partitions with records in the transaction, until its outcome is known. Some may be lost. */
+    private final Set<PartitionPosition<K, V>> inTransaction = new LinkedHashSet<>();
+
+    /**
+     * The first offsets of transactions in doubt. An entry outlasts a rebalance, because a former coordinator can
+     * answer after it too.
+     */
+    private final Map<TopicPartition, OffsetAndMetadata> doubts = new HashMap<>();
+
+    private final Offers<K, V> offers = new Offers<>(owned.values());
+    private final StateEvents events;
+    private final OffsetRenewal.Schedule schedule;
+    private final boolean recordsStayUnchanged;
+    private @Nullable Doubt doubt;
+
+    /** The last argument says whether the application receives only copies of the records. */
+    Positions(StateEvents events, OffsetRenewal.Schedule schedule, boolean recordsStayUnchanged) {
+        this.events = events;
+        this.schedule = schedule;
+        this.recordsStayUnchanged = recordsStayUnchanged;
+    }
+
+    Collection<PartitionPosition<K, V>> all() {
+        return owned.values();
+    }
+
+    List<PartitionPosition<K, V>> in(Stage stage) {
+        return where(position -> position.stage == stage);
+    }
+
+    private List<PartitionPosition<K, V>> where(Predicate<PartitionPosition<K, V>> test) {
+        return owned.values().stream().filter(test).toList();
+    }
+
+    // Rebalances
+
+    void assigned(
+            Consumer<?, ?> consumer, Collection<TopicPartition> partitions, Predicate<String> recreated, long now) {
+        for (TopicPartition partition : partitions) {
+            Stage usual = recreated.test(partition.topic()) ? Stage.FETCHING_BY_ID : Stage.FETCHING;
+            Stage stage = doubts.containsKey(partition) ? Stage.IN_DOUBT : usual;
+            PartitionPosition<K, V> known = owned.putIfAbsent(
+                    partition, new PartitionPosition<>(partition, stage, new OffsetRenewal(schedule, now)));
+            if (known != null) {
+                known.paused = true;
+            }
+        }
+        consumer.pause(partitions);
+    }
+
+    void revoked(Collection<TopicPartition> partitions) {
+        partitions.stream()
+                .map(owned::remove)
+                .filter(Objects::nonNull)
+                .forEach(position -> position.stage = Stage.LOST);
+        events.revoked(partitions);
+        giveUpWithoutWitness();
+    }
+
+    void revokedAll() {
+        revoked(List.copyOf(owned.keySet()));
+    }
+
+    /** These topics were recreated, so their old offsets have no meaning. */
+    void forget(Set<String> recreated) {
+        doubts.keySet().removeIf(partition -> recreated.contains(partition.topic()));
+    }
+
+    // Where a partition starts. No transaction is open.
+
+    void fetched(PartitionPosition<K, V> position, long offset) {
+        position.fetched(offset);
+        events.assigned(position.partition, offset);
+    }
+
+    void continueAt(PartitionPosition<K, V> position, OffsetAndMetadata offset) {
+        position.continueAt(offset);
+        events.assigned(position.partition, offset.offset());
+    }
+
+    /**
+     * The consumer has no valid position for a partition.
+     *
+     * @param before the position that no longer exists, or -1 if the group has no offset
+     * @return the partition, if the caller must search for its start
+     */
+    Optional<PartitionPosition<K, V>> invalid(TopicPartition partition, long before) {
+        PartitionPosition<K, V> position = owned.get(partition);
+        // The consumer can report a missing offset again after a seek.
+        if (position == null
+                || !(position.stage == Stage.FETCHING || (position.stage == Stage.READING && before >= 0))) {
+            return Optional.empty();
+        }
+        if (position.stage == Stage.READING && before != position.offset()) {
+            // Earlier records are not committed, and may still exist.
+            position.readAgain();
+            return Optional.empty();
+        }
+        position.withoutPosition(Stage.SEARCHING);
+        return Optional.of(position);
+    }
+
+    /** The group has no offset for the recreated topic, and the caller searches for the start. */
+    void withoutOffset(PartitionPosition<K, V> position) {
+        position.withoutPosition(Stage.SEARCHING);
+    }
+
+    /** With {@code earliest}, a restart would choose the same start for a new partition, so that needs no commit. */
+    void startAt(PartitionPosition<K, V> position, PartitionStart start, OffsetReset configured, long now) {
+        if (configured.isEarliest() && !start.isReset()) {
+            continueAt(position, new OffsetAndMetadata(start.offset()));
+        } else {
+            position.continueAt(new OffsetAndMetadata(start.offset()));
+            position.commitBeforeReading(now);
+        }
+    }
+
+    // Polls
+
+    /** Makes the seeks that are owed, and pauses each partition that something holds. Call it before each poll. */
+    void prepare(Consumer<?, ?> consumer, boolean paused, long now) {
+        boolean holdsAll = paused || offers.hasUnsuspected();
+        Set<TopicPartition> pause = new HashSet<>();
+        Set<TopicPartition> resume = new HashSet<>();
+        for (PartitionPosition<K, V> position : owned.values()) {
+            boolean backsOff = position.backsOff(now);
+            if (backsOff && position.waiting() > 0) {
+                // In an outage, each partition would keep a poll in memory.
+                position.readAgain();
+            }
+            if (position.seek != null) {
+                consumer.seek(position.partition, position.seek);
+                position.seek = null;
+            }
+            boolean held = holdsAll || backsOff || position.stage != Stage.READING || position.waiting() > 0;
+            if (held != position.paused) {
+                (held ? pause : resume).add(position.partition);
+                position.paused = held;
+            }
+        }
+        if (!pause.isEmpty()) {
+            consumer.pause(pause);
+        }
+        if (!resume.isEmpty()) {
+            consumer.resume(resume);
+        }
+    }
+
+    void polled(ConsumerRecords<K, V> polled, long now) {
+        Set<TopicPartition> partitions = new HashSet<>(polled.partitions());
+        partitions.addAll(polled.nextOffsets().keySet());
+        for (TopicPartition partition : partitions) {
+            PartitionPosition<K, V> position = owned.get(partition);
+            if (position != null) {
+                position.polled(
+                        Polls.records(polled.records(partition)),
+                        polled.nextOffsets().get(partition),
+                        now);
+                position.forgetPassedSuspects();
+            }
+        }
+    }
+
+    // The transaction
+
+    Offers<K, V> offers() {
+        return offers;
+    }
+
+    /** {@return the first records of a transaction} A doubt is settled before the application's code runs again. */
+    List<ConsumerRecord<K, V>> offerFirst(int limit, long now) {
+        return doubt == null ? offers.first(limit, now) : List.of();
+    }
+
+    /** Adds this many records of the last offer to the transaction. */
+    void take(int count) {
+        events.workBegun();
+        offers.take(count, inTransaction::add);
+    }
+
+    Map<TopicPartition, OffsetAndMetadata> offsets() {
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+        inTransaction.forEach(position -> offsets.put(position.partition, position.afterTaken()));
+        return offsets;
+    }
+
+    /** {@return the partitions of the transaction that the member has lost, even if they have come back} */
+    List<TopicPartition> lost() {
+        return inTransaction.stream()
+                .filter(position -> position.stage == Stage.LOST)
+                .map(position -> position.partition)
+                .toList();
+    }
+
+    /** One of the outputs of the transaction has failed. */
+    void suspectTransaction(Suspicion.Cause cause, long now) {
+        inTransaction.forEach(position -> position.suspectTaken(inTransaction.size() == 1, cause, now));
+    }
+
+    /** This record has failed. */
+    void suspect(ConsumerRecord<K, V> record, Suspicion.Cause cause, long now) {
+        PartitionPosition<K, V> position = owned.get(new TopicPartition(record.topic(), record.partition()));
+        if (position != null) {
+            position.suspect(record.offset(), record.offset(), 1, true, cause, now);
+        }
+    }
+
+    /** The argument has the {@link #offsets} as they were sent. */
+    void committed(Map<TopicPartition, OffsetAndMetadata> sent, long now) {
+        endTransaction()
+                .forEach(position -> position.committed(Objects.requireNonNull(sent.get(position.partition)), now));
+        events.committed(sent);
+    }
+
+    /**
+     * A call has failed, and its transaction has ended, if it had one.
+     *
+     * @param sent the {@link #offsets} as they were sent, if a commit has followed them; otherwise empty
+     */
+    void failed(Map<TopicPartition, OffsetAndMetadata> sent) {
+        if (doubt != null) {
+            return;
+        }
+        if (sent.isEmpty()) {
+            aborted();
+            return;
+        }
+        doubt = new Doubt(sent, new CommitProof("loop", true));
+        for (PartitionPosition<K, V> position : inTransaction) {
+            doubts.put(position.partition, position.base());
+            position.stage = Stage.IN_DOUBT;
+        }
+    }
+
+    private void aborted() {
+        endTransaction().forEach(position -> position.rewind(recordsStayUnchanged));
+        events.aborted();
+    }
+
+    private List<PartitionPosition<K, V>> endTransaction() {
+        List<PartitionPosition<K, V>> kept = witnesses();
+        inTransaction.clear();
+        doubt = null;
+        return kept;
+    }
+
+    // Doubts
+
+    private List<PartitionPosition<K, V>> witnesses() {
+        return inTransaction.stream()
+                .filter(position -> position.stage != Stage.LOST)
+                .toList();
+    }
+
+    private void giveUpWithoutWitness() {
+        if (doubt != null && witnesses().isEmpty()) {
+            endTransaction();
+            events.unknown();
+        }
+    }
+
+    /** {@return the offsets for the probe of a {@link CommitProof}; empty if no partition is in doubt} */
+    Map<TopicPartition, OffsetAndMetadata> probe() {
+        Map<TopicPartition, OffsetAndMetadata> probe = new HashMap<>(doubts);
+        probe.keySet().retainAll(owned.keySet());
+        return probe;
+    }
+
+    /** {@return the proof for the last transaction; empty if no partition can show its outcome} */
+    Optional<CommitProof> proof() {
+        return Optional.ofNullable(doubt).map(Doubt::proof);
+    }
+
+    /**
+     * Continues the partitions of the {@link #probe}, once an answer proves the outcome.
+     *
+     * @param offsets the stable offsets of the broker that has written the probe
+     * @param repeated whether this answer follows {@code NEEDS_PROBE}. No single read proves an abort
+     * @return the finding of the {@link #proof}, if there is one
+     */
+    Optional<Finding> answered(Map<TopicPartition, OffsetAndMetadata> offsets, boolean repeated, long now) {
+        Optional<Finding> finding = Optional.ofNullable(doubt).map(open -> settle(open, offsets, repeated, now));
+        if (doubt == null) {
+            // These have come back after a rebalance.
+            in(Stage.IN_DOUBT)
+                    .forEach(position -> continueAt(
+                            position,
+                            offsets.getOrDefault(
+                                    position.partition, Objects.requireNonNull(doubts.get(position.partition)))));
+            doubts.keySet().removeAll(owned.keySet());
+        }
+        return finding;
+    }
+
+    private Finding settle(Doubt open, Map<TopicPartition, OffsetAndMetadata> offsets, boolean repeated, long now) {
+        List<CommitProof.Witness> witnesses = witnesses().stream()
+                .map(each -> new CommitProof.Witness(each.partition, each.afterTaken(), each.lastCommit()))
+                .toList();
+        Finding finding = open.proof.judge(witnesses, offsets, repeated);
+        if (finding == Finding.COMMITTED) {
+            committed(open.sent, now);
+        } else if (finding == Finding.NOT_COMMITTED) {
+            aborted();
+        }
+        return finding;
+    }
+
+    // Offsets without records. They have a transaction of their own, so they never prove a commit.
+
+    /** {@return the starts, and the positions after transaction markers, that the group does not have yet} */
+    Map<TopicPartition, OffsetAndMetadata> unstored(long now) {
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+        where(position -> position.mustStore(now))
+                .forEach(position -> offsets.put(position.partition, position.base()));
+        return offsets;
+    }
+
+    /**
+     * {@return the offsets that the member must commit again now, so that they do not expire}
+     *
+     * @param stableOffsets fetches those that it has not committed itself. It can leave out any
+     */
+    Map<TopicPartition, OffsetAndMetadata> renewals(
+            Function<List<TopicPartition>, Map<TopicPartition, OffsetAndMetadata>> stableOffsets, long now) {
+        List<PartitionPosition<K, V>> due = where(position -> position.mustRenew(now));
+        List<TopicPartition> unread = due.stream()
+                .filter(position -> position.renewal.offset() == null)
+                .map(position -> position.partition)
+                .toList();
+        Map<TopicPartition, OffsetAndMetadata> stable = unread.isEmpty() ? Map.of() : stableOffsets.apply(unread);
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+        for (PartitionPosition<K, V> position : due) {
+            position.renewal.postpone(now);
+            OffsetAndMetadata own = position.renewal.offset();
+            OffsetAndMetadata offset = own != null ? own : stable.get(position.partition);
+            // A former coordinator can answer with an older offset than the one at which the consumer has begun.
+            if (offset != null && offset.offset() == position.offset()) {
+                offsets.put(position.partition, offset);
+            }
+        }
+        return offsets;
+    }
+
+    void stored(Map<TopicPartition, OffsetAndMetadata> sent, long now) {
+        sent.forEach((partition, offset) -> {
+            Objects.requireNonNull(owned.get(partition)).stored(offset, now);
+            events.assigned(partition, offset.offset());
+        });
+    }
+}

@@ -1,0 +1,200 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.client.Polls;
+import io.github.kafkatxn.internal.failure.AccessRefusals;
+import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.producer.Transaction;
+import io.github.kafkatxn.share.ShareAcknowledgements;
+import io.github.kafkatxn.share.ShareGroupMetadata;
+import io.github.kafkatxn.share.TransactionalShareConsumer;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The share consumer of a loop, and the records that it has acquired. If the member may have lost its records, this
+ * class replaces the consumer. The broker then delivers the records again, unless their transaction was committed.
+ */
+final class ShareMember {
+    private static final Duration DEFAULT_LOCK = Duration.ofSeconds(30);
+    private static final Duration SHORTEST_CALL = Duration.ofSeconds(1);
+
+    /** Until the marker of an abort arrives, the broker refuses to renew the records of that transaction. */
+    private static final Duration MARKER_DELAY = Duration.ofMillis(500);
+
+    /** The records that are not committed. {@code ConsumerRecord} compares identities. */
+    final Set<ConsumerRecord<byte[], byte[]>> acquired = new LinkedHashSet<>();
+
+    private final LoopParts<?, ?> parts;
+    private final ShareStart start;
+    private final ConsumerRenewal renewal;
+    private @Nullable TransactionalShareConsumer<byte[], byte[]> consumer;
+
+    /** The acknowledgements that have left the consumer, and are not committed. */
+    private @Nullable ShareAcknowledgements pending;
+
+    private Deadline locks = Deadline.in(DEFAULT_LOCK);
+    private Deadline marker = Deadline.in(Duration.ZERO);
+    private boolean mustReplace;
+
+    ShareMember(LoopParts<?, ?> parts, ShareStart start) {
+        this.parts = parts;
+        this.start = start;
+        this.renewal = new ConsumerRenewal(parts.input);
+        parts.producer.limitCalls(callLimit());
+    }
+
+    Duration lockDuration() {
+        return locks.limit();
+    }
+
+    /** The loop renews between its attempts. An attempt can wait for its outputs and for its abort. */
+    private Duration callLimit() {
+        return Collections.max(List.of(SHORTEST_CALL, lockDuration().dividedBy(3)));
+    }
+
+    void replace() {
+        mustReplace = true;
+    }
+
+    /** Makes sure that there is a usable consumer. The producer has ended all earlier transactions. */
+    void open() {
+        if (consumer != null && renewal.beginIfDue(this::memberId)) {
+            close(ConsumerRenewal.CLOSE_TIMEOUT);
+        }
+        if (mustReplace || (!acquired.isEmpty() && locks.hasPassed())) {
+            close();
+        }
+        if (consumer == null) {
+            renewal.requireAccess();
+            consumer = start.newConsumer();
+            renewal.watch(consumer.metrics().values());
+            parts.reports.clientCreated("consumer", consumer::metrics);
+        }
+        takeBack();
+    }
+
+    /** The transaction with the acknowledgements is aborted, if there was one. */
+    void takeBack() {
+        if (pending != null) {
+            consumer().takeBack(pending);
+            pending = null;
+            marker = Deadline.in(MARKER_DELAY);
+        }
+    }
+
+    /** Acquires at most this many records. The member has none. */
+    void acquire(Duration timeout, int limit) {
+        consumer().limitAcquisition(limit);
+        acquired.addAll(call(() -> Polls.records(consumer().poll(timeout))));
+        lockedAt(System.nanoTime());
+    }
+
+    /** Renews the locks once a tenth of their time has passed, so that the next attempt has almost all of it. */
+    void renewIfDue() {
+        boolean isDue =
+                locks.remaining().compareTo(lockDuration().minus(lockDuration().dividedBy(10))) < 0;
+        if (!isDue || acquired.isEmpty() || mustReplace || pending != null || locks.hasPassed()) {
+            return;
+        }
+        parts.wakeup.pause(marker.remaining());
+        if (parts.wakeup.isSet()) {
+            return;
+        }
+        long begun = System.nanoTime();
+        // A renewal that ends half-way leaves the records in an unknown state.
+        mustReplace = true;
+        Set<ConsumerRecord<byte[], byte[]>> kept = new LinkedHashSet<>(call(() -> {
+            consumer().limitAcquisition(0);
+            acquired.forEach(record -> consumer().acknowledge(record, AcknowledgeType.RENEW));
+            consumer().commitSync(callLimit());
+            return Polls.records(consumer().poll(SHORTEST_CALL));
+        }));
+        mustReplace = false;
+        // The client returns the same object for a renewed lock. Any other one is a new delivery.
+        if (acquired.retainAll(kept)) {
+            parts.reports.warn(
+                    "renewal", "could not renew the locks of some records; the group may deliver them again");
+        }
+        acquired.addAll(kept);
+        lockedAt(begun);
+    }
+
+    private void lockedAt(long nanoTime) {
+        locks = new Deadline(
+                nanoTime,
+                consumer()
+                        .acquisitionLockTimeoutMs()
+                        .filter(millis -> millis > 0)
+                        .map(Duration::ofMillis)
+                        .orElse(lockDuration()));
+        parts.producer.limitCalls(callLimit());
+    }
+
+    /** After most errors of the group, only a new consumer can continue. */
+    private <T> T call(Supplier<T> call) {
+        try {
+            return call.get();
+        } catch (KafkaException e) {
+            mustReplace |= !(e instanceof RetriableException || e instanceof InterruptException);
+            if (AccessRefusals.isRefusal(e)) {
+                renewal.refused(memberId());
+            }
+            throw e;
+        }
+    }
+
+    void acknowledge(Transaction<?, ?> transaction, Map<ConsumerRecord<byte[], byte[]>, AcknowledgeType> types) {
+        try {
+            types.forEach(consumer()::acknowledge);
+        } finally {
+            // The consumer would send each acknowledgement that it keeps, and so accept a record without its outputs.
+            pending = consumer().acknowledgementsForTransaction().orElseThrow();
+        }
+        transaction
+                .sendShareAcknowledgementsToTransaction(
+                        pending, consumer().shareGroupMetadata().orElseThrow())
+                .orElseThrow();
+    }
+
+    void committed(Set<ConsumerRecord<byte[], byte[]>> records) {
+        acquired.removeAll(records);
+        pending = null;
+    }
+
+    private String memberId() {
+        return consumer().shareGroupMetadata().fold(ShareGroupMetadata::memberId, unknown -> "");
+    }
+
+    void close() {
+        close(parts.producer.settings().closeTimeout());
+    }
+
+    /** The broker releases all records of the member. */
+    private void close(Duration timeout) {
+        TransactionalShareConsumer<byte[], byte[]> closing = consumer;
+        if (closing != null) {
+            Utils.closeQuietly(() -> closing.close(timeout), "share consumer");
+        }
+        consumer = null;
+        pending = null;
+        mustReplace = false;
+        acquired.clear();
+    }
+
+    private TransactionalShareConsumer<byte[], byte[]> consumer() {
+        return Objects.requireNonNull(consumer);
+    }
+}

@@ -1,0 +1,55 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.processor.internal.transform.InlineResult;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Consecutive records of a partition, one of which may have made a transaction fail. They get transactions of their
+ * own, so that the other records can commit.
+ *
+ * @param from the offset of the first one
+ * @param to the offset of the last one
+ * @param limit how many of them a transaction takes
+ * @param failures how often a single record has failed
+ * @param dueAt the end of the back-off
+ */
+record Suspicion(long from, long to, int limit, int failures, long since, long dueAt, Cause cause) {
+    private static final long FIRST_DELAY = Duration.ofMillis(10).toNanos();
+    private static final long LONGEST_DELAY = Duration.ofSeconds(5).toNanos();
+
+    /**
+     * Why the records are suspected.
+     *
+     * @param verdict what the next transaction does with a single record, if the loop knows that already
+     */
+    record Cause(
+            Throwable failure, Duration delay, @Nullable InlineResult verdict) {
+        Cause(Throwable failure) {
+            this(failure, Duration.ZERO, null);
+        }
+    }
+
+    /** {@return the suspicion of records that have failed together with others} */
+    static Suspicion ofSeveral(long from, long to, int limit, Cause cause, long now) {
+        return new Suspicion(from, to, limit, 0, now, now, cause);
+    }
+
+    /** {@return the suspicion of a record that has failed alone} Without a verdict, its delay doubles each time. */
+    static Suspicion ofOne(long offset, @Nullable Suspicion before, Cause cause, long now) {
+        Suspicion same = before != null && before.from == offset ? before : ofSeveral(offset, offset, 1, cause, now);
+        long backoff = cause.verdict != null ? 0 : Math.min(LONGEST_DELAY, FIRST_DELAY << Math.min(same.failures, 10));
+        return new Suspicion(
+                offset,
+                offset,
+                1,
+                same.failures + 1,
+                same.since,
+                now + Math.max(backoff, cause.delay.toNanos()),
+                cause);
+    }
+
+    boolean isDue(long now) {
+        return now - dueAt >= 0;
+    }
+}

@@ -1,0 +1,47 @@
+package io.github.kafkatxn.processor.internal.transform;
+
+import io.github.kafkatxn.processor.internal.core.History;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The end of an attempt on the thread of a loop.
+ *
+ * @param outputs those of the transform, or the dead letter; otherwise none
+ * @param failure null if the record is transformed
+ * @param hasRun whether the transform has begun, and so may have changed the state of the application
+ * @param delay how long the record must wait before its next attempt
+ * @param history for the next attempt
+ * @param problem what a person must change, for {@link Next#STOP}
+ */
+public record InlineResult(
+        Next next,
+        List<ProducerRecord<byte[], byte[]>> outputs,
+        @Nullable Throwable failure,
+        boolean hasRun,
+        Duration delay,
+        History history,
+        String problem) {
+    /** What the loop does with the record. */
+    public enum Next {
+        SEND_OUTPUTS,
+        SEND_LETTER,
+        /** A serde or a broker has refused it, and the loop tries again before it blames the record. */
+        REPEAT,
+        /** Another system is unavailable. */
+        WAIT,
+        /** Another system refuses all records for a time. */
+        WAIT_WITH_ALL,
+        /** The exception of the transform reaches the caller. */
+        THROW,
+        STOP
+    }
+
+    /** {@return the failure of an attempt that has failed} */
+    public Throwable cause() {
+        return Objects.requireNonNull(failure);
+    }
+}
