@@ -188,4 +188,57 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- PIT plants defects, and lists those that no unit test or simulation notices in target/pit-reports. -->
+      <id>mutations</id>
+      <properties>
+        <mutations.classes>*.core.Run,*.core.Scheduler,*.core.Backlog,*.core.DeadLetterGuard*,*.core.FailureRun,*.core.Suspects*,*.core.ReservedRecords,*.core.Admission,*.core.Renewals,*.shell.OpenRun,*.internal.group.*,*.internal.failure.ClusterFailures,*.internal.failure.AccessRefusals,*.internal.failure.Fencing*,*.loop.Positions*,*.loop.PartitionPosition*</mutations.classes>
+        <mutations.steps>200000</mutations.steps>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <version>1.30.2</version>
+            <dependencies>
+              <dependency>
+                <groupId>org.pitest</groupId>
+                <artifactId>pitest-junit5-plugin</artifactId>
+                <version>1.2.3</version>
+              </dependency>
+            </dependencies>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>mutationCoverage</goal>
+                </goals>
+                <phase>process-test-classes</phase>
+                <configuration>
+                  <targetClasses>${mutations.classes}</targetClasses>
+                  <targetTests>
+                    <param>io.github.kafkatxn.internal.failure.*Test</param>
+                    <param>io.github.kafkatxn.internal.group.*Test</param>
+                    <param>io.github.kafkatxn.loop.*Test</param>
+                    <param>io.github.kafkatxn.processor.internal.core.*Test</param>
+                    <param>io.github.kafkatxn.processor.internal.rules.*Test</param>
+                    <param>io.github.kafkatxn.processor.internal.simulation.*Test</param>
+                  </targetTests>
+                  <jvmArgs>
+                    <arg>-Xmx1g</arg>
+                    <arg>-XX:TieredStopAtLevel=1</arg>
+                    <arg>-XX:+UseSerialGC</arg>
+                    <arg>-Dsimulation.core.steps=${mutations.steps}</arg>
+                  </jvmArgs>
+                  <outputFormats>HTML,XML</outputFormats>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>
