@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.shell;
 
+import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import java.util.List;
 import org.slf4j.Logger;
