@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor.internal.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.internal.group.CommitProof;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.TransformOrder;
 import io.github.kafkatxn.processor.internal.core.failure.Consequence;
@@ -10,6 +11,7 @@ import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import io.github.kafkatxn.processor.internal.rules.RateLimit;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -75,6 +77,12 @@ abstract class CoreFixture {
 
     static Result outputs(int bytes) {
         return new Result(List.of(), bytes, Fate.PROCESSED);
+    }
+
+    /** {@return whether these offsets of the group show that the transaction was committed} */
+    static boolean isProved(TransactionContents transaction, Map<TopicPartition, OffsetAndMetadata> offsets) {
+        CommitProof proof = new CommitProof("processor", !transaction.records.isEmpty());
+        return proof.judge(transaction.witnesses(), offsets, false) == CommitProof.Finding.COMMITTED;
     }
 
     PartitionQueue assign() {

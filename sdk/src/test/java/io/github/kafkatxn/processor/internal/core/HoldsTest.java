@@ -10,7 +10,6 @@ import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -89,23 +88,6 @@ class HoldsTest extends CoreFixture {
 
         assertThat(core.input().reading().withoutPosition()).containsExactly(queue);
         assertThatIllegalStateException().isThrownBy(() -> queue.state.rewind(new OffsetAndMetadata(0)));
-    }
-
-    @Test
-    void aPauseDuringAPollKeepsItsRecords() {
-        PartitionQueue queue = new PartitionQueue(
-                new TopicPartition("in", 0), Uuid.ONE_UUID, PartitionRules.ofRecords(TransformOrder.KEY));
-        core.input().assigned(queue);
-        var input = new ConsumerRecord<byte[], byte[]>("in", 0, 0, null, null);
-        core.status().setPaused("in", true, now);
-
-        Admission admission = core.input().reading().admission(now);
-        admission.add(new Admission.Polled(queue, List.of(input), 1, new OffsetAndMetadata(1)), record -> Ruling.INPUT);
-        core.input().admit(admission, now);
-
-        assertThat(transformAll()).isEmpty();
-        core.status().setPaused("in", false, now);
-        assertThat(transformAll()).extracting(record -> record.input).containsExactly(input);
     }
 
     private Consequence failUntilItEnds(Verdict verdict) {

@@ -89,7 +89,7 @@ class PartitionQueueTest extends CoreFixture {
         TransactionContents inDoubt = fill();
         core.producers().handOver(inDoubt, now, now);
 
-        assertThat(inDoubt.matches(Map.of(queue.partition, new OffsetAndMetadata(7))))
+        assertThat(isProved(inDoubt, Map.of(queue.partition, new OffsetAndMetadata(7))))
                 .isFalse();
     }
 

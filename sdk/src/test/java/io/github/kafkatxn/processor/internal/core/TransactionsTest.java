@@ -25,7 +25,7 @@ class TransactionsTest extends CoreFixture {
         transformAll();
         TransactionContents inDoubt = handOver();
 
-        assertThat(inDoubt.matches(offsetsOfGroup(first, second))).isEqualTo(committed);
+        assertThat(isProved(inDoubt, offsetsOfGroup(first, second))).isEqualTo(committed);
     }
 
     @Test
@@ -36,7 +36,7 @@ class TransactionsTest extends CoreFixture {
         TransactionContents inDoubt = handOver();
 
         assertThat(inDoubt.offsets()).containsOnlyKeys(queue, other);
-        assertThat(inDoubt.matches(offsetsOfGroup(null, 3L))).isFalse();
+        assertThat(isProved(inDoubt, offsetsOfGroup(null, 3L))).isFalse();
     }
 
     @Test
