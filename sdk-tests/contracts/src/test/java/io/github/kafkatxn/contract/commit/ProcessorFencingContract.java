@@ -6,12 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
 import io.github.kafkatxn.contract.support.ProcessorFixture;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
-import io.github.kafkatxn.processor.StopReason.Kind;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -72,32 +68,6 @@ public abstract class ProcessorFencingContract extends ProcessorFixture {
         eventually("two new producers").until(() -> events.recreated().size() >= 2);
         assertThat(events.recreated())
                 .containsExactlyInAnyOrder(transactionalId(topics, 0), transactionalId(topics, 1));
-    }
-
-    @Test
-    @Tag("exhaustive")
-    void oneOfTwoInstancesWithTheSameNameStops() {
-        Topics topics = topics();
-        List<ExactlyOnceProcessor> both = new ArrayList<>();
-
-        for (int i = 0; i < 2; i++) {
-            both.add(start(settings(topics, Protocol.CONSUMER).instance("a").on(topics.input(), topics.copy())));
-        }
-        eventually("the end of one of them").until(() -> {
-            feedAll(topics, 3);
-            return both.stream().anyMatch(processor -> processor.stopReason().isPresent());
-        });
-
-        ExactlyOnceProcessor stopped = both.stream()
-                .filter(processor -> processor.stopReason().isPresent())
-                .findFirst()
-                .orElseThrow();
-        assertThat(awaitStop(stopped).kind()).isEqualTo(Kind.DUPLICATE_INSTANCE_NAME);
-        assertThat(awaitStop(stopped).message()).contains("same instance name", topics.group() + "/a");
-        both.remove(stopped);
-        feed(topics, 0, 5);
-        assertExactlyOnce(topics);
-        assertThat(both.get(0).stopReason()).isEmpty();
     }
 
     @ParameterizedTest

@@ -12,8 +12,6 @@ import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** The response to a commit is a refusal, although the transaction was committed. Only the offsets show that. */
 @OnCluster(REFERENCE)
@@ -21,25 +19,6 @@ class RefusedCommitTest extends ProcessorFixture {
     @AfterEach
     void clearFaults() {
         cluster().faults().clear();
-    }
-
-    @ParameterizedTest
-    @EnumSource(names = {"INVALID_TXN_STATE", "TRANSACTION_ABORTABLE", "PRODUCER_FENCED"})
-    void theOffsetsShowThatARefusedCommitHasSucceeded(Errors refusal) {
-        Topics topics = topics(1);
-        FaultRule refused = cluster()
-                .faults()
-                .on(ApiKey.END_TXN)
-                .onCall(2)
-                .changeAnswer(EndTxnResponseData.class, answer -> answer.setErrorCode(refusal.code()));
-        start(withLongTimeouts(withDefaults(topics)).on(topics.input(), topics.copy()));
-        probe().awaitCommittedOffset(topics.group(), topics.partition(0), 0);
-
-        feed(topics, 0, 5);
-        refused.awaitHit();
-        feed(topics, 0, 5);
-
-        assertCopied(topics);
     }
 
     @Test

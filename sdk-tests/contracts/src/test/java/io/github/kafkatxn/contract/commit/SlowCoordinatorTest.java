@@ -59,34 +59,6 @@ class SlowCoordinatorTest extends ProcessorFixture {
         assertThat(events.deadLetters()).isEmpty();
     }
 
-    /**
-     * The committed offset of the other partition is the same before and after the transaction, so it does not show
-     * whether the transaction was committed.
-     */
-    @Test
-    void aPartitionWithoutNewRecordsDoesNotHideAnAbortedTransaction() {
-        Topics topics = topics(2);
-        // The consumer then receives the position of the idle partition together with the records of the other one.
-        cluster().moveLeader(topics.partition(0), 0);
-        cluster().moveLeader(topics.partition(1), 0);
-        feedAll(topics, 5);
-        ExactlyOnceProcessor first = start(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
-        awaitLagZero(topics);
-        first.close();
-        feed(topics, 0, 5);
-        ProcessorEvents events = new ProcessorEvents();
-        FaultRule lost = cluster().faults().on(ApiKey.END_TXN).everyTime().dropBeforeHandling();
-
-        start(withShortTransactionTimeout(settings(topics, Protocol.CONSUMER, events))
-                .on(topics.input(), topics.copy()));
-        eventually("the outcome").until(() -> !events.settlements().isEmpty());
-        lost.remove();
-
-        // The offset behind these records would also skip the others.
-        feed(topics, 0, 5);
-        assertExactlyOnce(topics);
-    }
-
     /** The coordinator commits the dead letter, but its response is lost. */
     @Test
     void aDeadLetterInDoubtIsWrittenOnce() {

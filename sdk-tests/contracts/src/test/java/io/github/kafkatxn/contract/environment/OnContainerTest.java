@@ -4,6 +4,7 @@ import static io.github.kafkatxn.contract.support.OnCluster.Kind.CONTAINER;
 
 import io.github.kafkatxn.contract.processor.ProcessorContracts;
 import io.github.kafkatxn.contract.producer.ProducerContracts;
+import io.github.kafkatxn.contract.promise.PromiseContracts;
 import io.github.kafkatxn.contract.support.OnCluster;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
@@ -18,4 +19,7 @@ class OnContainerTest {
 
     @Nested
     class Processor extends ProcessorContracts {}
+
+    @Nested
+    class Promises extends PromiseContracts {}
 }

@@ -8,6 +8,7 @@ import io.github.kafkatxn.apache.ApacheKafka;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.contract.processor.ProcessorContracts;
 import io.github.kafkatxn.contract.producer.ProducerContracts;
+import io.github.kafkatxn.contract.promise.PromiseContracts;
 import io.github.kafkatxn.contract.support.ApacheKafkaTarget;
 import io.github.kafkatxn.contract.support.Calls;
 import io.github.kafkatxn.contract.support.ClusterProbe;
@@ -130,5 +131,8 @@ class OnOlderKafkaTest {
 
         @Nested
         class Processor extends ProcessorContracts {}
+
+        @Nested
+        class Promises extends PromiseContracts {}
     }
 }

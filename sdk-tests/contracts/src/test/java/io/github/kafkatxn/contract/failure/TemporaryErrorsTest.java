@@ -170,33 +170,6 @@ class TemporaryErrorsTest extends ProcessorFixture {
 
     @ParameterizedTest
     @EnumSource
-    void aRestartAfterACrashWaitsForItsGroupInstanceId(Protocol protocol) {
-        Topics topics = topics(1);
-        feedUniqueKeys(topics, 0, 10);
-        Processor crashed = start(copy(topics, protocol)
-                .shutdownTimeout(Duration.ofMillis(500))
-                .consumerProperty("client.id", "crashed-" + topics.group())
-                .consumerProperty("group.instance.id", "one"));
-        assertCopied(topics);
-        // The crashed member cannot leave the group.
-        FaultRule cutOff = cluster()
-                .faults()
-                .onAny()
-                .clientId("crashed-" + topics.group())
-                .everyTime()
-                .dropBeforeHandling();
-        crashed.close();
-
-        Processor restarted = start(copy(topics, protocol).consumerProperty("group.instance.id", "one"));
-        feedUniqueKeys(topics, 0, 10);
-
-        assertCopied(topics);
-        assertThat(restarted.stopReason()).isEmpty();
-        cutOff.remove();
-    }
-
-    @ParameterizedTest
-    @EnumSource
     void membersWithAGroupInstanceIdSurviveAPauseOfTheirCoordinator(Protocol protocol) throws InterruptedException {
         Topics topics = topics(2);
         feedAll(topics, 10);

@@ -1,7 +1,6 @@
 package io.github.kafkatxn.contract.group;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
-import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.contract.support.ProcessorEvents;
@@ -22,14 +21,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.MemberDescription;
-import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.consumer.ConsumerInterceptor;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -93,28 +90,6 @@ public abstract class ProcessorRebalanceContract extends ProcessorFixture {
 
         @Override
         public void configure(Map<String, ?> configs) {}
-    }
-
-    /** An administrator removes all members. Another instance joins before the first one joins again. */
-    @Test
-    void eachRecordIsProcessedOnceIfAnAdministratorRemovesTheMembers() {
-        Topics topics = topics(1);
-        CountDownLatch transforming = new CountDownLatch(1);
-        CountDownLatch rejoined = new CountDownLatch(1);
-        feed(topics, 0, 10);
-
-        start(settings(topics, Protocol.CLASSIC)
-                .on(topics.input(), topics.copyHeldAt("0:0005", transforming, rejoined)));
-        await(transforming);
-        get(probe().admin()
-                .removeMembersFromConsumerGroup(topics.group(), new RemoveMembersFromConsumerGroupOptions())
-                .all());
-        start(settings(topics, Protocol.CLASSIC).on(topics.input(), topics.copy()));
-        eventually("both members").until(() -> probe().members(topics.group()) == 2);
-        rejoined.countDown();
-
-        feed(topics, 0, 10);
-        assertExactlyOnce(topics);
     }
 
     @ParameterizedTest

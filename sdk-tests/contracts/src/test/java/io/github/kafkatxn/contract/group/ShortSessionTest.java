@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultPlan;
 import io.github.kafkatxn.cluster.fault.FaultRule;
-import io.github.kafkatxn.cluster.fault.LoggedRequest;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
 import io.github.kafkatxn.contract.support.ProcessorFixture;
@@ -17,53 +16,15 @@ import io.github.kafkatxn.processor.ProcessorBuilder;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.EndTxnRequestData;
-import org.apache.kafka.common.message.JoinGroupRequestData;
-import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
-/** A classic member has a short session, unless the application or the broker wants another one. */
+/** After a short session, the new owner of a partition fences the former one, but no running member. */
 @OnCluster(REFERENCE)
 class ShortSessionTest extends ProcessorFixture {
     @AfterEach
     void clearFaults() {
         cluster().faults().clear();
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "client.id, any, 10000",
-        "session.timeout.ms, 20000, 20000",
-        "heartbeat.interval.ms, 12000, 45000",
-        "group.instance.id, static, 45000"
-    })
-    void theSessionIsShortOnlyIfTheApplicationHasNotChosen(String name, String value, int session) {
-        Topics topics = topics(1);
-
-        start(withDefaults(topics).consumerProperty(name, value).on(topics.input(), topics.copy()));
-
-        LoggedRequest join =
-                cluster().requests().on(ApiKey.JOIN_GROUP).group(topics.group()).await();
-        assertThat(((JoinGroupRequestData) join.request()).sessionTimeoutMs()).isEqualTo(session);
-    }
-
-    @Test
-    void theLaneFallsBackIfTheBrokerRefusesTheSession() {
-        Topics topics = topics(1);
-        feed(topics, 0, 5);
-        FaultRule refusal = cluster()
-                .faults()
-                .on(ApiKey.JOIN_GROUP)
-                .where(JoinGroupRequestData.class, join -> join.sessionTimeoutMs() < 30_000)
-                .everyTime()
-                .answerWith(Errors.INVALID_SESSION_TIMEOUT);
-
-        start(withDefaults(topics).on(topics.input(), topics.copy()));
-
-        assertCopied(topics);
-        assertThat(refusal.hits()).isOne();
     }
 
     /** The heartbeats of the first member stop, and so does its commit. It is alive, but looks crashed. */

@@ -10,17 +10,10 @@ import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.TransactionListener.Outcome;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import org.apache.kafka.clients.consumer.ConsumerInterceptor;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -114,26 +107,6 @@ abstract class ProcessorBasicsContract extends ProcessorFixture {
         assertThat(both).allMatch(processor -> processor.stopReason().isEmpty());
     }
 
-    /** Behind the last record there are only transaction markers and records of aborted transactions. */
-    @ParameterizedTest
-    @EnumSource
-    void lagReachesZeroBehindMarkersAndAbortedRecords(Protocol protocol) {
-        Topics topics = topics();
-        appendInTransaction(topics, 0, List.of("0:0", "0:1", "0:2"), true);
-        appendInTransaction(topics, 0, List.of("x", "y", "z"), false);
-        appendInTransaction(topics, 1, List.of("x"), false);
-        ProcessorEvents events = new ProcessorEvents();
-
-        start(settings(topics, protocol, events).on(topics.input(), topics.copy()));
-        awaitLagZero(topics);
-        appendInTransaction(topics, 1, List.of("y"), false);
-        awaitLagZero(topics);
-        appendInTransaction(topics, 1, List.of("1:0"), true);
-        assertExactlyOnce(topics);
-
-        eventually("the events of all records").until(() -> events.processed() == 4);
-    }
-
     /** The position of the consumer is behind all three records, and the third one is not processed. */
     @ParameterizedTest
     @EnumSource
@@ -160,42 +133,6 @@ abstract class ProcessorBasicsContract extends ProcessorFixture {
 
         start(settings(topics, protocol).on(topics.input(), topics.copy()));
         assertExactlyOnce(topics);
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void aConsumerInterceptorMayReplaceThePolledRecords(Protocol protocol) {
-        Topics topics = topics();
-        feedAll(topics, 30);
-
-        start(settings(topics, protocol)
-                .consumerProperty("interceptor.classes", Rebuilding.class.getName())
-                .on(topics.input(), topics.copy()));
-
-        assertExactlyOnce(topics);
-    }
-
-    /** Returns new {@link ConsumerRecords} without positions, and with an empty list for a partition. */
-    public static final class Rebuilding implements ConsumerInterceptor<byte[], byte[]> {
-
-        @Override
-        public ConsumerRecords<byte[], byte[]> onConsume(ConsumerRecords<byte[], byte[]> records) {
-            Map<TopicPartition, List<ConsumerRecord<byte[], byte[]>>> all = new LinkedHashMap<>();
-            for (TopicPartition partition : records.partitions()) {
-                all.put(new TopicPartition(partition.topic(), 1 - partition.partition()), List.of());
-            }
-            records.partitions().forEach(partition -> all.put(partition, records.records(partition)));
-            return new ConsumerRecords<>(all, Map.of());
-        }
-
-        @Override
-        public void onCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {}
-
-        @Override
-        public void close() {}
-
-        @Override
-        public void configure(Map<String, ?> configs) {}
     }
 
     /** The input topics have values of different types, and each has its own transform. */

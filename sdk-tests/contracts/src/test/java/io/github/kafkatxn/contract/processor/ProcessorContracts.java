@@ -7,7 +7,6 @@ import io.github.kafkatxn.contract.failure.ProcessorRepeatContract;
 import io.github.kafkatxn.contract.group.ProcessorRebalanceContract;
 import io.github.kafkatxn.contract.stop.ProcessorStopContract;
 import io.github.kafkatxn.contract.support.OnCluster;
-import io.github.kafkatxn.contract.topic.DeletedInputTopicContract;
 import org.junit.jupiter.api.Nested;
 
 /**
@@ -25,9 +24,6 @@ public abstract class ProcessorContracts {
 
     @Nested
     class Repeat extends ProcessorRepeatContract {}
-
-    @Nested
-    class Topics extends DeletedInputTopicContract {}
 
     @Nested
     class Stop extends ProcessorStopContract {}

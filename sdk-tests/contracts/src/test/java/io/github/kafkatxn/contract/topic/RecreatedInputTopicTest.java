@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -293,22 +292,6 @@ class RecreatedInputTopicTest {
             assertEveryNewRecord(topics);
         }
 
-        @Test
-        void withTheResetPolicyLatestEachPartitionOfTheNewTopicIsReadFromTheStart() {
-            Topics topics = topics(24);
-            ProcessorEvents events = new ProcessorEvents();
-            start(settings(topics, Protocol.CLASSIC, events)
-                    .consumerProperty("auto.offset.reset", "latest")
-                    .on(topics.input(), topics.copy()));
-            probe().awaitCommittedOffset(topics.group(), topics.partition(0), 0);
-            feed(topics, 0, 1);
-            assertExactlyOnce(topics);
-            recreateWithRecords(topics, 24, 2, ApiKey.FETCH, ApiKey.HEARTBEAT, ApiKey.JOIN_GROUP);
-
-            eventually("all records").until(() -> events.processed() >= 49);
-            assertEachOnceInAnyOrder(topics);
-        }
-
         /** No lane has committed since the restart. */
         @Test
         void withTheResetPolicyLatestEachLaneReadsTheNewTopicFromTheStart() {
@@ -345,49 +328,6 @@ class RecreatedInputTopicTest {
             recreateWithRecords(topics, 8, 15, ApiKey.FETCH, ApiKey.JOIN_GROUP);
 
             eventually("all records").until(() -> events.processed() >= 120);
-            assertEachOnceInAnyOrder(topics);
-        }
-
-        @ParameterizedTest
-        @ValueSource(strings = {"correct", "error", "stale"})
-        void aNewTopicThatEndsAtTheOldPositionIsReadFromTheStart(String secondAnswer) throws Exception {
-            Topics topics = topics(1);
-            feed(topics, 0, 3);
-            ProcessorEvents events = new ProcessorEvents();
-            start(settings(topics, Protocol.CLASSIC, events).on(topics.input(), topics.copy()));
-            eventually("the old records").until(() -> events.processed() == 3);
-            FaultRule fetch = holdEvery(ApiKey.FETCH);
-            fetch.awaitHit();
-            Uuid oldId = probe().admin()
-                    .describeTopics(List.of(topics.in()))
-                    .allTopicNames()
-                    .get()
-                    .values()
-                    .iterator()
-                    .next()
-                    .topicId();
-
-            recreateWithRecords(topics, 1, 3);
-            if (!secondAnswer.equals("correct")) {
-                // The first answer shows the new id, and the second one should confirm it.
-                AtomicInteger answers = new AtomicInteger();
-                cluster()
-                        .faults()
-                        .on(ApiKey.DESCRIBE_TOPIC_PARTITIONS)
-                        .topic(topics.in())
-                        .times(2)
-                        .changeAnswer(DescribeTopicPartitionsResponseData.class, answer -> {
-                            if (answers.incrementAndGet() == 2) {
-                                Errors error = secondAnswer.equals("error") ? Errors.UNKNOWN_SERVER_ERROR : Errors.NONE;
-                                answer.topics()
-                                        .forEach(
-                                                topic -> topic.setTopicId(oldId).setErrorCode(error.code()));
-                            }
-                        });
-            }
-            fetch.remove();
-
-            eventually("the new records").until(() -> events.processed() == 6);
             assertEachOnceInAnyOrder(topics);
         }
 

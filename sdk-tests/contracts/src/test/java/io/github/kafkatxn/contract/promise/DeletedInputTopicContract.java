@@ -1,31 +1,30 @@
-package io.github.kafkatxn.contract.topic;
+package io.github.kafkatxn.contract.promise;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.contract.support.ProcessorFixture;
-import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The input topic is deleted, or deleted and created again with the same name. */
-public abstract class DeletedInputTopicContract extends ProcessorFixture {
+abstract class DeletedInputTopicContract extends PromiseFixture {
 
     /** The other topic does not have to wait for the records of the deleted one, which can never be committed. */
     @ParameterizedTest
-    @EnumSource
-    void aDeletedInputTopicDoesNotStopTheProcessor(Protocol protocol) {
+    @MethodSource("kindsAndProtocols")
+    @Tag("exhaustive")
+    void aDeletedInputTopicDoesNotStopTheApplication(ApplicationKind kind, Protocol protocol) {
         Topics topics = topics(1);
         Topics other = topics(1);
         CountDownLatch transforming = new CountDownLatch(1);
         CountDownLatch deleted = new CountDownLatch(1);
         feed(other, 0, 10);
 
-        ExactlyOnceProcessor processor = start(settings(topics, protocol)
+        Application application = start(settings(kind, topics, protocol)
                 .consumerProperty("max.poll.interval.ms", 300_000)
                 .on(topics.input(), topics.copy())
                 .on(other.input(), other.copyHeldAt("0:0003", transforming, deleted)));
@@ -36,21 +35,21 @@ public abstract class DeletedInputTopicContract extends ProcessorFixture {
 
         assertExactlyOnce(topics);
         assertThat(probe().committedValues(other.out())).doesNotHaveDuplicates();
-        assertThat(processor.stopReason()).isEmpty();
+        assertThat(application.stopMessage()).isEmpty();
     }
 
     /** The committed offsets of the old topic would skip records of the new one. */
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("kindsAndProtocols")
     @Tag("exhaustive")
-    void allRecordsOfARecreatedInputTopicAreProcessed(Protocol protocol) {
+    void allRecordsOfARecreatedInputTopicAreProcessed(ApplicationKind kind, Protocol protocol) {
         Topics topics = topics(1);
         Topics other = topics(1);
         CountDownLatch transforming = new CountDownLatch(1);
         CountDownLatch recreated = new CountDownLatch(1);
         List<String> old = feedTenAndForget(topics);
 
-        start(settings(topics, protocol)
+        start(settings(kind, topics, protocol)
                 .on(topics.input(), topics.copyHeldAt("0:0003", transforming, recreated))
                 .on(other.input(), other.copy()));
         await(transforming);
@@ -65,16 +64,16 @@ public abstract class DeletedInputTopicContract extends ProcessorFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("kindsAndProtocols")
     @Tag("exhaustive")
-    void allRecordsOfAnInputTopicThatIsRecreatedLaterAreProcessed(Protocol protocol) {
+    void allRecordsOfAnInputTopicThatIsRecreatedLaterAreProcessed(ApplicationKind kind, Protocol protocol) {
         Topics topics = topics(1);
         Topics other = topics(1);
         CountDownLatch transforming = new CountDownLatch(1);
         CountDownLatch deleted = new CountDownLatch(1);
         List<String> old = feedTenAndForget(topics);
 
-        start(settings(topics, protocol)
+        start(settings(kind, topics, protocol)
                 .on(topics.input(), topics.copyHeldAt("0:0003", transforming, deleted))
                 .on(other.input(), other.copy()));
         await(transforming);

@@ -1,4 +1,4 @@
-package io.github.kafkatxn.contract.commit;
+package io.github.kafkatxn.contract.promise;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,24 +10,25 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
-import io.github.kafkatxn.processor.ExactlyOnceProcessor;
-import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorListener.Settlement;
-import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
-import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** A commit is in doubt, and the question about it reaches a former group coordinator, which has missed the commit. */
+@Tag("exhaustive")
 @Timeout(120)
 class FormerCoordinatorTest {
     private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
@@ -35,67 +36,77 @@ class FormerCoordinatorTest {
 
     private final ProcessorEvents events = new ProcessorEvents();
 
-    /** The lane has committed offset 2 before, so it cannot see that an answer with that offset is old. */
+    static Stream<Arguments> versions() {
+        return PromiseFixture.withEachKind(1, 2);
+    }
+
+    static Stream<Arguments> versionsAndOldOffsets() {
+        return PromiseFixture.withEachKind(
+                Arguments.of(1, 1), Arguments.of(1, 2), Arguments.of(2, 1), Arguments.of(2, 2));
+    }
+
+    /** The member has committed offset 2 before, so it cannot see that an answer with that offset is old. */
     @ParameterizedTest
-    @CsvSource({"1, 1", "1, 2", "2, 1", "2, 2"})
-    void anOldOffsetDoesNotProveAnAbort(int transactionVersion, long oldOffset) {
+    @MethodSource("versionsAndOldOffsets")
+    void anOldOffsetDoesNotProveAnAbort(ApplicationKind kind, int transactionVersion, long oldOffset) {
         try (ReferenceCluster cluster = start(transactionVersion);
-                Processor processor = processor(cluster)) {
-            commitTwoRecords(cluster, processor);
+                Application application = copy(kind, cluster)) {
+            awaitTwoRecords(cluster, application);
             answerWithOffset(cluster.faults().on(ApiKey.OFFSET_FETCH).once(), oldOffset);
 
             sendWithFault(cluster, hideCommit(cluster));
 
-            assertEachOutputOnce(cluster);
+            assertEachOutputOnce(cluster, application);
             assertThat(events.settlements()).containsExactly(Settlement.COMMITTED);
         }
     }
 
     /** The admin client keeps asking the former coordinator. Only the write reaches the current one. */
     @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    void theBrokerThatHasWrittenTheProbeDecides(int transactionVersion) {
+    @MethodSource("versions")
+    void theBrokerThatHasWrittenTheProbeDecides(ApplicationKind kind, int transactionVersion) {
         try (ReferenceCluster cluster = start(transactionVersion);
-                Processor processor = processor(cluster)) {
-            commitTwoRecords(cluster, processor);
+                Application application = copy(kind, cluster)) {
+            awaitTwoRecords(cluster, application);
             answerWithOffset(
                     cluster.faults()
                             .on(ApiKey.OFFSET_FETCH)
-                            .clientId("g/name/admin")
+                            .clientId(adminClientId(cluster))
                             .everyTime(),
                     2);
 
             sendWithFault(cluster, hideCommit(cluster));
 
-            assertEachOutputOnce(cluster);
+            assertEachOutputOnce(cluster, application);
         }
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    void theProbeOfAnAbortedTransactionIsNotCommitted(int transactionVersion) {
+    @MethodSource("versions")
+    void theProbeOfAnAbortedTransactionIsNotCommitted(ApplicationKind kind, int transactionVersion) {
         try (ReferenceCluster cluster = start(transactionVersion);
-                Processor processor = processor(cluster)) {
-            commitTwoRecords(cluster, processor);
+                Application application = copy(kind, cluster)) {
+            awaitTwoRecords(cluster, application);
 
             sendWithFault(cluster, cluster.faults().on(ApiKey.END_TXN).once().answerWith(Errors.PRODUCER_FENCED));
 
-            assertEachOutputOnce(cluster);
+            assertEachOutputOnce(cluster, application);
             assertThat(events.settlements()).containsExactly(Settlement.NOT_COMMITTED);
         }
     }
 
-    @Test
-    void aGroupThatHasLostOffsetsStopsTheProcessor() throws InterruptedException {
+    @ParameterizedTest
+    @EnumSource
+    void aGroupThatHasLostOffsetsStopsTheApplication(ApplicationKind kind) {
         try (ReferenceCluster cluster = start(2);
-                Processor processor = processor(cluster)) {
-            commitTwoRecords(cluster, processor);
+                Application application = copy(kind, cluster)) {
+            awaitTwoRecords(cluster, application);
             answerWithOffset(cluster.faults().on(ApiKey.OFFSET_FETCH).everyTime(), 1);
 
             sendWithFault(cluster, hideCommit(cluster));
 
-            StopReason reason = processor.awaitStop(Duration.ofMinutes(1)).orElseThrow();
-            assertThat(reason.message()).contains("reports offset 1 for in-0", "has committed offset 2");
+            Optional<String> stop = eventually("the stop").until(application::stopMessage, Optional::isPresent);
+            assertThat(stop.orElseThrow()).contains("reports offset 1 for in-0", "has committed offset 2");
             assertThat(outputs(cluster)).containsExactly("a", "b", "c");
         }
     }
@@ -124,8 +135,8 @@ class FormerCoordinatorTest {
         cluster.produce("in", "k", "d");
     }
 
-    private static void assertEachOutputOnce(ReferenceCluster cluster) {
-        eventually("the last output").until(() -> outputs(cluster).contains("d"));
+    private static void assertEachOutputOnce(ReferenceCluster cluster, Application application) {
+        PromiseFixture.whileRunning(application, () -> outputs(cluster).contains("d"));
         assertThat(outputs(cluster)).containsExactly("a", "b", "c", "d");
     }
 
@@ -138,20 +149,25 @@ class FormerCoordinatorTest {
                 ClusterSettings.builder().transactionVersion(transactionVersion).build());
     }
 
-    private Processor processor(ReferenceCluster cluster) {
-        return ExactlyOnceProcessor.builder(cluster.bootstrapServers(), "g")
-                .instance("name")
-                .listener(events)
-                .on(IN, (record, outputs) -> outputs.send(OUT, record.key(), record.value()))
-                .build();
+    /** Only the admin client of the application describes topics. */
+    private static String adminClientId(ReferenceCluster cluster) {
+        return cluster.requests().on(ApiKey.DESCRIBE_TOPIC_PARTITIONS).await().clientId();
     }
 
-    private void commitTwoRecords(ReferenceCluster cluster, Processor processor) {
+    private Application copy(ApplicationKind kind, ReferenceCluster cluster) {
         cluster.createTopics("in:1", "out:1");
         cluster.produce("in", "k", "a");
         cluster.produce("in", "k", "b");
-        processor.start();
-        eventually("the first commits").until(() -> events.processed() == 2);
+        cluster.requests().clear();
+        return new Setup(kind, Map.of("bootstrap.servers", cluster.bootstrapServers()), "g")
+                .instance("name")
+                .listener(events)
+                .on(IN, (record, outputs) -> outputs.send(OUT, record.key(), record.value()))
+                .start();
+    }
+
+    private void awaitTwoRecords(ReferenceCluster cluster, Application application) {
+        PromiseFixture.whileRunning(application, () -> events.processed() == 2);
         cluster.awaitLagZero("g", "in");
     }
 }

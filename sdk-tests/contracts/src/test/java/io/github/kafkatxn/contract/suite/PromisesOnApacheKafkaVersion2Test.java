@@ -1,0 +1,12 @@
+package io.github.kafkatxn.contract.suite;
+
+import static io.github.kafkatxn.contract.support.OnCluster.Kind.APACHE_KAFKA;
+
+import io.github.kafkatxn.contract.promise.PromiseContracts;
+import io.github.kafkatxn.contract.support.OnCluster;
+import org.junit.jupiter.api.Tag;
+
+/** The promises of processors and loops on Apache Kafka with {@code transaction.version} 2. */
+@Tag("exhaustive")
+@OnCluster(APACHE_KAFKA)
+class PromisesOnApacheKafkaVersion2Test extends PromiseContracts {}
