@@ -1,9 +1,9 @@
 package io.github.kafkatxn.loop;
 
-import java.util.ArrayDeque;
 import java.util.Collection;
-import java.util.Deque;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -16,8 +16,10 @@ import org.jspecify.annotations.Nullable;
 final class StateEvents {
     private final Set<TopicPartition> announced = new HashSet<>();
 
-    /** The changes of the assignment that wait for the outcome of the work. */
-    private final Deque<Consumer<LoopListener>> waiting = new ArrayDeque<>();
+    /** These changes wait for the outcome of the work. */
+    private final Set<TopicPartition> gone = new LinkedHashSet<>();
+
+    private final Map<TopicPartition, Long> arrived = new LinkedHashMap<>();
 
     private final Consumer<Throwable> onFailure;
     private @Nullable LoopListener listener;
@@ -31,15 +33,15 @@ final class StateEvents {
     /** The partition is readable. Only the first call after its assignment has an effect. */
     void assigned(TopicPartition partition, long offset) {
         if (announced.add(partition)) {
-            waiting.add(each -> each.onAssigned(partition, offset));
+            arrived.put(partition, offset);
             deliver();
         }
     }
 
     void revoked(Collection<TopicPartition> partitions) {
         for (TopicPartition partition : partitions) {
-            if (announced.remove(partition)) {
-                waiting.add(each -> each.onRevoked(partition));
+            if (announced.remove(partition) && arrived.remove(partition) == null) {
+                gone.add(partition);
             }
         }
         deliver();
@@ -66,22 +68,28 @@ final class StateEvents {
     private void outcome(Consumer<LoopListener> event) {
         if (owesOutcome) {
             owesOutcome = false;
-            waiting.addFirst(event);
+            tell(event);
             deliver();
         }
     }
 
     private void deliver() {
-        while (!owesOutcome && !waiting.isEmpty()) {
-            Consumer<LoopListener> event = waiting.remove();
-            try {
-                if (listener != null) {
-                    event.accept(listener);
-                }
-            } catch (Throwable e) {
-                listener = null;
-                onFailure.accept(e);
+        if (!owesOutcome) {
+            gone.forEach(partition -> tell(each -> each.onRevoked(partition)));
+            gone.clear();
+            arrived.forEach((partition, offset) -> tell(each -> each.onAssigned(partition, offset)));
+            arrived.clear();
+        }
+    }
+
+    private void tell(Consumer<LoopListener> event) {
+        try {
+            if (listener != null) {
+                event.accept(listener);
             }
+        } catch (Throwable e) {
+            listener = null;
+            onFailure.accept(e);
         }
     }
 }
