@@ -1,16 +1,20 @@
 package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.client.ClientVersion;
+import io.github.kafkatxn.internal.config.PropertyMaps;
+import io.github.kafkatxn.processor.internal.settings.Checks;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Properties;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.Deserializer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the settings of a {@link TransactionalLoop}. Not thread-safe.
@@ -22,10 +26,14 @@ import org.apache.kafka.common.serialization.Deserializer;
  * @param <V> value type of the outputs
  */
 public final class LoopBuilder<K, V> {
-    private final ProducerSettings settings;
-    private final Function<ProducerSettings, TransactionalProducer<K, V>> producers;
-    private final Map<String, Object> properties = new HashMap<>();
+    final ProducerSettings settings;
+    final Function<ProducerSettings, TransactionalProducer<K, V>> producers;
+    final Map<String, Object> properties = new HashMap<>();
     private boolean configuresGroup;
+    int maxRecords = Integer.MAX_VALUE;
+
+    @Nullable
+    LoopListener listener;
 
     LoopBuilder(ProducerSettings settings, Function<ProducerSettings, TransactionalProducer<K, V>> producers) {
         this.settings = settings;
@@ -54,6 +62,41 @@ public final class LoopBuilder<K, V> {
      */
     public LoopBuilder<K, V> consumerProperties(Map<String, ?> values) {
         values.forEach(this::consumerProperty);
+        return this;
+    }
+
+    /**
+     * Sets several properties of Kafka's consumer, for example those of a file.
+     *
+     * @param values names and values, with their defaults
+     * @return this
+     */
+    public LoopBuilder<K, V> consumerProperties(Properties values) {
+        return consumerProperties(PropertyMaps.of(values));
+    }
+
+    /**
+     * Limits the input records of one transaction. By default, only its duration limits them.
+     *
+     * @param records at least 1
+     * @return this
+     */
+    public LoopBuilder<K, V> maxRecordsPerTransaction(int records) {
+        Checks.range("maxRecordsPerTransaction", records, 1, Integer.MAX_VALUE);
+        maxRecords = records;
+        return this;
+    }
+
+    /**
+     * Sets the listener for state in memory. Only for a consumer group.
+     *
+     * @param listener hears of partitions and outcomes
+     * @return this
+     * @throws IllegalArgumentException if the builder has a listener already
+     */
+    public LoopBuilder<K, V> listener(LoopListener listener) {
+        Checks.require(this.listener == null, "a loop has only one LoopListener");
+        this.listener = Objects.requireNonNull(listener, "listener");
         return this;
     }
 
@@ -99,10 +142,10 @@ public final class LoopBuilder<K, V> {
                 parts,
                 all -> new KafkaConsumer<>(
                         all, configured(keyDeserializer, input, true), configured(valueDeserializer, input, false)),
-                null,
+                listener,
                 false);
         return new TransactionalLoop<>(
-                parts, source, () -> new LoopOutputs<>(parts.producer.sender(source.isSearching())), Integer.MAX_VALUE);
+                parts, source, () -> new LoopOutputs<>(parts.producer.sender(source.isSearching())), maxRecords);
     }
 
     /**
@@ -131,6 +174,9 @@ public final class LoopBuilder<K, V> {
             Collection<String> topics,
             Supplier<? extends Deserializer<I>> keyDeserializer,
             Supplier<? extends Deserializer<J>> valueDeserializer) {
+        Checks.require(
+                listener == null,
+                "listener(...) is only for consume(...): a member of a share group owns no partitions");
         ClientVersion.checkForShareGroups();
         LoopConsumerSettings input = LoopConsumerSettings.of(settings, properties, groupId, topics, true);
         Deserializer<I> keys = configured(keyDeserializer, input, true);
@@ -138,7 +184,7 @@ public final class LoopBuilder<K, V> {
         LoopParts<K, V> parts = new LoopParts<>(settings, producers, input);
         ShareSource<I, J, K, V> source =
                 new ShareSource<>(parts, new ShareMember(parts, new ShareStart(parts, configuresGroup)), keys, values);
-        return new TransactionalLoop<>(parts, source, source::outputs, Integer.MAX_VALUE);
+        return new TransactionalLoop<>(parts, source, source::outputs, maxRecords);
     }
 
     private static <T> Deserializer<T> configured(

@@ -18,8 +18,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
@@ -77,6 +80,7 @@ record LoopConsumerSettings(
         PropertyChecks.checkServers(all);
         PropertyChecks.checkConnections(all);
         PropertyChecks.warnOfMisspeltNames(all);
+        warnOfIgnoredProperties(producer, given.keySet());
         Map<String, Object> parsed = parse(all);
         String interval = ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG;
         return new LoopConsumerSettings(
@@ -97,6 +101,21 @@ record LoopConsumerSettings(
         } catch (RuntimeException e) {
             throw new TxnException(ErrorClassifier.classify(
                     Operation.INIT, ClientCreationException.from("consumer", e), Condition.NEW));
+        }
+    }
+
+    private static void warnOfIgnoredProperties(ProducerSettings producer, Set<String> given) {
+        Set<String> ignored = new TreeSet<>(producer.properties().keySet());
+        ignored.retainAll(ConsumerConfig.configNames());
+        ignored.removeAll(ProducerConfig.configNames());
+        ignored.removeAll(Bootstrap.connectionProperties(producer.properties()).keySet());
+        ignored.removeAll(given);
+        if (!ignored.isEmpty()) {
+            LoopReports.LOG.warn(
+                    "{}: the loop ignores the consumer's properties {} in the ProducerSettings. Pass them to"
+                            + " consumerProperty(name, value) or consumerProperties(properties) of the loop's builder",
+                    producer.transactionalId(),
+                    ignored);
         }
     }
 

@@ -15,6 +15,7 @@ import io.github.kafkatxn.result.internal.ErrorBuilder;
 import io.github.kafkatxn.result.internal.ErrorText;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.errors.TimeoutException;
 
@@ -111,7 +112,19 @@ final class LoopErrors {
     }
 
     static TxnError abortable(Action action, Throwable cause) {
-        return error(Operation.POLL, ErrorCategory.ABORTABLE, action, cause, CALL_AGAIN);
+        return abortable(Operation.POLL, action, cause);
+    }
+
+    static TxnError abortable(Operation operation, Action action, Throwable cause) {
+        return error(operation, ErrorCategory.ABORTABLE, action, cause, CALL_AGAIN);
+    }
+
+    /** {@return the error with the input record that has met it} */
+    static TxnError ofRecord(ConsumerRecord<?, ?> record, TxnError error) {
+        return ErrorBuilder.from(error)
+                .partitions(Map.of(new TopicPartition(record.topic(), record.partition()), error.cause()))
+                .detail("The input is the record at " + position(record) + ".")
+                .build();
     }
 
     static String position(ConsumerRecord<?, ?> record) {

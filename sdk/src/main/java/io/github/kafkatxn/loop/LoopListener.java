@@ -15,7 +15,7 @@ import org.apache.kafka.common.TopicPartition;
  * code. Their time counts towards {@code max.poll.interval.ms}. If one throws, the listener hears nothing more, and the
  * loop returns {@code STOP} before it runs the code again.
  */
-interface LoopListener {
+public interface LoopListener {
     /**
      * The loop is about to read a partition. No transaction of an earlier owner can still commit, so load its state
      * now.

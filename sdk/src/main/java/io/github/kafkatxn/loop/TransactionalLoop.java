@@ -1,5 +1,6 @@
 package io.github.kafkatxn.loop;
 
+import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
@@ -8,6 +9,7 @@ import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.InterruptException;
@@ -19,10 +21,11 @@ import org.apache.kafka.common.serialization.Serializer;
  * example}.
  *
  * <p>Whatever the application does with a result, no record is lost or written twice. The loop follows the action of
- * each error itself. It has no attempts or dead letters: a record for which the code always throws comes again and
- * again, and holds its partition. For those, and for worker threads, use a processor.
+ * each error itself. This form passes lists of records, and has no dead letters: a record for which the code always
+ * throws comes again and again, and holds its partition. A {@code catch} in the code can commit half of the outputs of
+ * a record. So for bad records, use a {@link RecordLoop}.
  *
- * <p>One thread at a time may call {@link #transact}. Any thread may call {@link #wakeup()} and {@link #close()}.
+ * <p>One thread at a time may call {@link #transact}. Any thread may call the other methods.
  *
  * @param <K> key type of the input
  * @param <V> value type of the input
@@ -42,7 +45,18 @@ public final class TransactionalLoop<K, V, O> implements AutoCloseable {
     }
 
     /**
-     * Begins to build a loop.
+     * Begins to build a loop that passes one record at a time to a transform, and can write dead letters.
+     *
+     * @param settings of the producer. Each instance needs its own transactional id, and keeps it after a restart. The
+     *     hooks of the settings run for each record
+     * @return the builder
+     */
+    public static RecordLoopBuilder builder(ProducerSettings settings) {
+        return new RecordLoopBuilder(Objects.requireNonNull(settings, "settings"));
+    }
+
+    /**
+     * Begins to build a loop that passes lists of records to the application's code.
      *
      * @param settings of the producer. Each instance needs its own transactional id, and keeps it after a restart.
      *     Without {@code batch.size}, the loop chooses up to 256 KB
@@ -106,6 +120,30 @@ public final class TransactionalLoop<K, V, O> implements AutoCloseable {
                 throw e;
             }
         });
+    }
+
+    /**
+     * Stops passing records to the application until {@link #resume()}, and returns at once. A running transaction
+     * still commits. <strong>Keep calling {@code transact},</strong> which keeps the membership. A member that does not
+     * poll makes each rebalance of its group wait. In a share group, the loop first finishes the records that it has
+     * acquired.
+     */
+    public void pause() {
+        engine.status().setPaused(true);
+    }
+
+    /** Ends a {@link #pause()}, and returns at once. Does nothing if the loop is not paused. */
+    public void resume() {
+        engine.status().setPaused(false);
+    }
+
+    /**
+     * {@return the position and the lag of each partition of this loop, and the record for which it waits} The list is
+     * sorted by topic and partition, and empty after a stop. This method never waits; the calls of {@code transact}
+     * keep the values up to date. In a share group, they are those of the whole group.
+     */
+    public List<PartitionStatus> status() {
+        return engine.status().get();
     }
 
     /**

@@ -3,17 +3,18 @@
  * returns each failure as a typed result, and recovers from it.
  *
  * <pre>{@code
- * try (var loop = TransactionalLoop.builder(settings, StringSerializer::new, StringSerializer::new)
- *         .consume("payments", List.of("orders"), StringDeserializer::new, StringDeserializer::new)) {
+ * try (var loop = TransactionalLoop.builder(settings)
+ *         .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
+ *         .deadLetterTopic("orders-dead")
+ *         .consume("payments")) {
  *     while (running) {
- *         TxnResult<Committed> result = loop.transact(Duration.ofSeconds(1), (orders, outputs) ->
- *                 orders.forEach(order -> outputs.send(toPayment(order))));
- *         result.error().ifPresent(error -> log.warn(error.message()));
+ *         loop.transact(Duration.ofSeconds(1)).error().ifPresent(error -> log.warn(error.message()));
  *     }
  * }
  * }</pre>
  *
- * <p>Start at {@link io.github.kafkatxn.loop.TransactionalLoop}.
+ * <p>Start at {@link io.github.kafkatxn.loop.RecordLoop}. For code that needs lists of records, and for share groups,
+ * see {@link io.github.kafkatxn.loop.TransactionalLoop}.
  */
 @NullMarked
 package io.github.kafkatxn.loop;

@@ -3,6 +3,7 @@ package io.github.kafkatxn.producer;
 import io.github.kafkatxn.internal.client.ClientVersion;
 import io.github.kafkatxn.internal.config.ConfigVariables;
 import io.github.kafkatxn.internal.config.LastValues;
+import io.github.kafkatxn.internal.config.PropertyMaps;
 import io.github.kafkatxn.internal.config.Timeouts;
 import io.github.kafkatxn.tracing.RecordHook;
 import io.github.kafkatxn.tracing.internal.Hooks;
@@ -15,6 +16,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Properties;
 import java.util.Set;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
@@ -181,6 +183,11 @@ public final class ProducerSettings {
         return listeners;
     }
 
+    /** {@return the hooks, in the order in which they were added} */
+    public List<RecordHook> hooks() {
+        return hooks.all();
+    }
+
     /** Collects settings; not safe for several threads. */
     public static final class Builder {
         private final Map<String, Object> properties = new LinkedHashMap<>();
@@ -341,6 +348,16 @@ public final class ProducerSettings {
         public Builder properties(Map<String, ?> values) {
             values.forEach(this::property);
             return this;
+        }
+
+        /**
+         * Sets several properties of Kafka's producer, for example those of a file.
+         *
+         * @param values names and values, with their defaults
+         * @return this
+         */
+        public Builder properties(Properties values) {
+            return properties(PropertyMaps.of(values));
         }
 
         /**

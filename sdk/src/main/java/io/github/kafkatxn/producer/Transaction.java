@@ -122,7 +122,10 @@ public final class Transaction<K, V> implements AutoCloseable {
         return send(record, callback, true);
     }
 
-    /** With {@code addContext}, the hooks add the context of this thread to the headers. */
+    /**
+     * With {@code addContext}, the hooks add the context of this thread to the headers. An {@link OwnedRecord} has its
+     * context already.
+     */
     Future<RecordMetadata> send(ProducerRecord<K, V> record, @Nullable Callback callback, boolean addContext) {
         boolean owned = record instanceof OwnedRecord && !hasInterceptors;
         SendCallback<K, V> guarded = callback == null ? null : new SendCallback<>(core, this, callback, owned);
@@ -142,8 +145,9 @@ public final class Transaction<K, V> implements AutoCloseable {
         Hooks hooks = core.settings.hooks;
         Scope scope = Scope.NONE;
         try {
-            ProducerRecord<K, V> complete =
-                    addContext ? hooks.capture(record.topic()).addTo(record, null) : record;
+            ProducerRecord<K, V> complete = addContext && !(record instanceof OwnedRecord)
+                    ? hooks.capture(record.topic()).addTo(record, null)
+                    : record;
             scope = hooks.beginSend(complete);
             return core.client.send(owned ? complete : copy(complete), guarded == null ? observer : guarded);
         } catch (Throwable e) {

@@ -164,7 +164,7 @@ public final class Demo {
             console.line(instances.size() + " instances process " + arguments.rate() + " rows per second");
             producer.start(arguments.rate());
             faults.sendMalformedRows();
-            // A loop has no attempts and no replay, so an exception of a broken version would only end it.
+            // The exception of a broken version causes no dead letter in a loop; it would only end the instance.
             if (arguments.mode() != Mode.LOOP) {
                 faults.deployBrokenVersion(letters);
             }

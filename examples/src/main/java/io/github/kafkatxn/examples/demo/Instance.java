@@ -31,9 +31,9 @@ final class Instance {
     static final int MAX_DEAD_LETTERS_IN_A_ROW = 3;
 
     /** The group removes a killed instance after this time. */
-    static final int SESSION_MILLIS = 6_000;
+    private static final int SESSION_MILLIS = 6_000;
 
-    static final int HEARTBEAT_MILLIS = 500;
+    private static final int HEARTBEAT_MILLIS = 500;
 
     private static final Duration REPORT_INTERVAL = Duration.ofMillis(200);
 

@@ -23,4 +23,9 @@ public final class OwnedRecord extends ProducerRecord<byte[], byte[]> {
             headers().add(header.key(), RecordData.copy(header.value()));
         }
     }
+
+    public static OwnedRecord of(ProducerRecord<byte[], byte[]> record) {
+        return new OwnedRecord(
+                record.topic(), record.partition(), record.timestamp(), record.key(), record.value(), record.headers());
+    }
 }

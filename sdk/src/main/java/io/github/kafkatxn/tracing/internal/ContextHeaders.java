@@ -1,5 +1,6 @@
 package io.github.kafkatxn.tracing.internal;
 
+import io.github.kafkatxn.internal.record.OwnedRecord;
 import io.github.kafkatxn.internal.record.RecordSize;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -55,7 +56,7 @@ public final class ContextHeaders {
         }
         ProducerRecord<byte[], byte[]> result = addTo(record, input);
         if (RecordSize.of(result) <= maxBytes) {
-            return result;
+            return record instanceof OwnedRecord ? OwnedRecord.of(result) : result;
         }
         if (RecordSize.of(record) <= maxBytes) {
             hooks.omitted(record.topic());

@@ -107,12 +107,16 @@ abstract class LoopFixture {
             TransactionalLoop<String, String, O> loop,
             Work<String, String, O, RuntimeException> work,
             BooleanSupplier done) {
+        repeatUntil(() -> step(loop, work), done);
+    }
+
+    void repeatUntil(Runnable call, BooleanSupplier done) {
         long end = System.nanoTime() + Duration.ofSeconds(60).toNanos();
         while (!done.getAsBoolean()) {
             assertThat(end - System.nanoTime())
                     .as("time left; errors: %s", errors)
                     .isPositive();
-            step(loop, work);
+            call.run();
         }
     }
 

@@ -10,15 +10,19 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.loop.LoopBuilder;
+import io.github.kafkatxn.loop.LoopListener;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Tag;
@@ -28,7 +32,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Several loops share a group while members come and go, producers are fenced, commits are in doubt, and the input is
- * recreated. {@code -Dloop.seed} repeats the faults of a run, but not the timing of its threads.
+ * recreated. Each loop numbers the records of its partitions with a counter in memory. {@code -Dloop.seed} repeats the
+ * faults of a run, but not the timing of its threads.
  */
 @Tag("exhaustive")
 @Timeout(300)
@@ -43,11 +48,14 @@ class LoopRandomFaultsTest extends LoopFixture {
     private int sent;
 
     /** A loop on a thread of its own. After {@code STOP} it starts again, as a platform would restart it. */
-    private final class Member implements AutoCloseable {
+    private final class Member implements AutoCloseable, LoopListener {
+        private final Map<Integer, Long> counters = new HashMap<>();
+        private final Map<Integer, Long> committed = new HashMap<>();
         private volatile boolean running = true;
         private final CompletableFuture<Void> thread;
 
         Member(LoopBuilder<String, String> builder) {
+            builder.listener(this);
             thread = CompletableFuture.runAsync(
                     () -> {
                         while (running) {
@@ -64,6 +72,11 @@ class LoopRandomFaultsTest extends LoopFixture {
                     try {
                         action = step(loop, (records, outputs) -> {
                                     COPY.process(records, outputs);
+                                    records.forEach(record -> outputs.send(new ProducerRecord<>(
+                                            "numbers",
+                                            String.valueOf(record.offset()),
+                                            String.valueOf(counters.compute(
+                                                    record.partition(), (partition, last) -> last + 1)))));
                                     if (throwsOnce.getAndSet(false)) {
                                         throw new ArithmeticException();
                                     }
@@ -75,6 +88,29 @@ class LoopRandomFaultsTest extends LoopFixture {
                     }
                 }
             }
+        }
+
+        /** The input has no gaps, so the right number of a record is its offset. */
+        @Override
+        public void onAssigned(TopicPartition partition, long offset) {
+            counters.put(partition.partition(), offset - 1);
+            committed.put(partition.partition(), offset - 1);
+        }
+
+        @Override
+        public void onRevoked(TopicPartition partition) {
+            counters.remove(partition.partition());
+            committed.remove(partition.partition());
+        }
+
+        @Override
+        public void onCommitted(Map<TopicPartition, Long> offsets) {
+            committed.putAll(counters);
+        }
+
+        @Override
+        public void onAborted() {
+            counters.putAll(committed);
         }
 
         @Override
@@ -95,7 +131,8 @@ class LoopRandomFaultsTest extends LoopFixture {
                         .transactionVersion(transactionVersion)
                         .nodeProperty("group.consumer.heartbeat.interval.ms", 100),
                 "in:" + PARTITIONS,
-                "out:1");
+                "out:1",
+                "numbers:1");
         for (int number = 0; number < LOOPS; number++) {
             members.add(member(number, protocol));
         }
@@ -121,6 +158,10 @@ class LoopRandomFaultsTest extends LoopFixture {
         members.forEach(Member::close);
 
         assertThat(outputs()).as("seed %d", seed).containsExactlyInAnyOrderElementsOf(values(0, sent));
+        assertThat(cluster.records("numbers"))
+                .as("seed %d", seed)
+                .hasSize(sent)
+                .allMatch(number -> number.value().equals(number.key()));
         Map<String, List<Integer>> byKey = cluster.records("out").stream()
                 .collect(Collectors.groupingBy(
                         TopicRecord::key,

@@ -21,7 +21,7 @@ public final class Checks {
         }
     }
 
-    static void range(String name, long value, long from, long to) {
+    public static void range(String name, long value, long from, long to) {
         require(value >= from && value <= to, name + "=" + value + " must be from " + from + " to " + to);
     }
 

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.transform;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.record.OwnedRecord;
 import io.github.kafkatxn.internal.record.RecordData;
 import io.github.kafkatxn.internal.record.RecordSize;
@@ -42,6 +43,9 @@ final class CollectedOutputs implements Outputs {
     /** Why this attempt has failed, even if the transform catches the exception. */
     @GuardedBy("this")
     private @Nullable Throwable failure;
+
+    /** The first failure of a serializer or a check, in contrast to a wrong use of this object. */
+    private @Nullable Throwable refusal;
 
     private final LaneContext lane;
     private final TopicSerdes outputSerdes;
@@ -120,6 +124,7 @@ final class CollectedOutputs implements Outputs {
             records = with(records, record);
         } catch (Throwable e) {
             fail(e);
+            refusal = refusal == null ? e : refusal;
             throw e;
         }
     }
@@ -170,6 +175,11 @@ final class CollectedOutputs implements Outputs {
         return failure;
     }
 
+    /** {@return whether an output that cannot be sent has caused this exception} */
+    boolean hasRefused(Throwable thrown) {
+        return refusal != null && Causes.of(thrown).anyMatch(refusal::equals);
+    }
+
     List<ProducerRecord<byte[], byte[]>> records() {
         return records;
     }
@@ -196,7 +206,7 @@ final class CollectedOutputs implements Outputs {
                         + Thread.currentThread().getName() + " after the transform for " + input + " had ended."
                         + " Call send on the thread of the transform, before it returns."
                         + " Input records may have been committed without their outputs, and the next start does not repeat such records."
-                        + " Correct the transform, start the processor again, and wait until it has caught up. Then check which outputs are missing");
+                        + " Correct the transform, start the application again, and wait until it has caught up. Then check which outputs are missing");
         lane.stop(StopReasons.unexpected("a transform", exception));
         return exception;
     }

@@ -32,13 +32,19 @@ final class TransformCaller implements AutoCloseable {
      * @param result complete if there is no failure
      * @param failure why the attempt has failed, or null
      * @param unreadable whether a deserializer has caused the failure
+     * @param refusedOutput whether a serializer or the size limit has caused it
      * @param needed false if the lane has interrupted the attempt, because it stops or has lost the record
      * @param context the headers of the hooks for the dead letter, if this failure causes one
      */
     record Attempt(
-            Result result, @Nullable Exception failure, boolean unreadable, boolean needed, ContextHeaders context) {
+            Result result,
+            @Nullable Exception failure,
+            boolean unreadable,
+            boolean refusedOutput,
+            boolean needed,
+            ContextHeaders context) {
         Attempt with(ContextHeaders context) {
-            return new Attempt(result, failure, unreadable, needed, context);
+            return new Attempt(result, failure, unreadable, refusedOutput, needed, context);
         }
     }
 
@@ -72,7 +78,7 @@ final class TransformCaller implements AutoCloseable {
         records.forEach(record -> inputs.add(record.original()));
         Scope scope = hooks.beginAttempt(lane.settings.groupId, inputs);
         // A hook may have left the interrupt flag set, which would fail the transform or end this worker.
-        Thread.interrupted();
+        status.clearInterrupt();
         try {
             Attempt attempt = call(route, records, history, now);
             if (attempt.failure() == null) {
@@ -94,7 +100,7 @@ final class TransformCaller implements AutoCloseable {
             throw e;
         } finally {
             scope.close();
-            Thread.interrupted();
+            status.clearInterrupt();
         }
     }
 
@@ -127,7 +133,7 @@ final class TransformCaller implements AutoCloseable {
         }
         Call end = status.endCall();
         // A library may have left the flag set, which must not affect the next record.
-        boolean interrupted = Thread.interrupted();
+        boolean interrupted = status.clearInterrupt();
         Throwable missing = outputs.close();
         if (missing instanceof Error error) {
             throw error;
@@ -153,6 +159,7 @@ final class TransformCaller implements AutoCloseable {
                 new Result(outputs.records(), outputs.bytes(), Fate.PROCESSED),
                 thrown,
                 unreadable,
+                thrown != null && outputs.hasRefused(thrown),
                 end != Call.NOT_NEEDED,
                 ContextHeaders.NONE);
     }

@@ -59,8 +59,25 @@ final class WorkerStatus implements BrokerWait {
 
     private final Clock clock;
 
+    private final boolean ownsInterrupts;
+
     WorkerStatus(Clock clock) {
+        this(clock, true);
+    }
+
+    private WorkerStatus(Clock clock, boolean ownsInterrupts) {
         this.clock = clock;
+        this.ownsInterrupts = ownsInterrupts;
+    }
+
+    /** {@return the status of a thread whose interrupt flag belongs to the application} */
+    static WorkerStatus ofApplicationThread(Clock clock) {
+        return new WorkerStatus(clock, false);
+    }
+
+    /** {@return whether this call has cleared the interrupt flag of the worker} */
+    boolean clearInterrupt() {
+        return ownsInterrupts && Thread.interrupted();
     }
 
     synchronized void attach() {

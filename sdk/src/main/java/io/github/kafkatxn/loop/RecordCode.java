@@ -1,0 +1,182 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.record.RecordParts;
+import io.github.kafkatxn.processor.internal.core.History;
+import io.github.kafkatxn.processor.internal.shell.LogContext;
+import io.github.kafkatxn.processor.internal.transform.InlineResult;
+import io.github.kafkatxn.processor.internal.transform.InlineResult.Next;
+import io.github.kafkatxn.processor.internal.transform.InlineWorker;
+import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InterruptException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the records of a {@link RecordLoop} to their transforms, and sends all outputs of each, or its dead letter.
+ *
+ * <p>If a record cannot be finished in this transaction, it is suspected with its verdict. The records before it
+ * commit. It then comes alone, and the verdict applies without another call of the transform.
+ */
+final class RecordCode implements LoopEngine.Code<byte[], byte[], RuntimeException> {
+    private final LoopParts<byte[], byte[]> parts;
+    private final GroupSource<byte[], byte[]> source;
+    private final InlineWorker worker;
+
+    /** Whether the application has state that only an abort can undo. */
+    private final boolean hasListener;
+
+    private RecordParts flushes = RecordParts.forFirstAttempt();
+    private @Nullable ConsumerRecord<byte[], byte[]> lastRecord;
+    private @Nullable InlineResult lastResult;
+
+    RecordCode(
+            LoopParts<byte[], byte[]> parts,
+            GroupSource<byte[], byte[]> source,
+            InlineWorker worker,
+            boolean hasListener) {
+        this.parts = parts;
+        this.source = source;
+        this.worker = worker;
+        this.hasListener = hasListener;
+    }
+
+    @Override
+    public boolean run(List<ConsumerRecord<byte[], byte[]>> records, TransactionProgress progress) {
+        LoopProducer<byte[], byte[]>.Sender sender = parts.producer.sender(source.isSearching());
+        int before = progress.records;
+        flushes = before == 0 ? RecordParts.forFirstAttempt() : flushes;
+        try {
+            for (ConsumerRecord<byte[], byte[]> record : records) {
+                long now = System.nanoTime();
+                boolean mustEnd = now - progress.budget.nanoTime() > 0
+                        || parts.wakeup.isSet()
+                        || parts.status.isPaused()
+                        || sender.hasFailed();
+                if (mustEnd && progress.records > 0) {
+                    return false;
+                }
+                parts.status.codeBegins(record, now);
+                InlineResult result = finish(record, progress.records == 0);
+                if (result == null) {
+                    return false;
+                }
+                send(record, result, sender, progress);
+            }
+            return true;
+        } finally {
+            source.take(progress.records - before);
+            LogContext.clear();
+        }
+    }
+
+    /**
+     * {@return the outputs or the letter of a record; null if the transaction must commit without it} Throws if it must
+     * abort.
+     */
+    private @Nullable InlineResult finish(ConsumerRecord<byte[], byte[]> record, boolean isFirst) {
+        InlineResult known = isFirst ? source.verdict() : null;
+        boolean isNew = known == null || known.next() == Next.REPEAT;
+        InlineResult result =
+                isNew ? attempt(record, known == null ? History.NONE : known.history()) : Objects.requireNonNull(known);
+        boolean mustAbort = isNew && hasSpoiltState(result);
+        Next next = result.next();
+        if (next == Next.SEND_OUTPUTS || (next == Next.SEND_LETTER && !mustAbort)) {
+            return result;
+        }
+        if (next == Next.THROW) {
+            throw forCaller(record, result.cause());
+        }
+        if (isFirst || mustAbort) {
+            throw new LoopFailure(failed(record, result, isFirst));
+        }
+        source.suspect(record, new Suspicion.Cause(result.cause(), Duration.ZERO, result));
+        return null;
+    }
+
+    private boolean hasSpoiltState(InlineResult result) {
+        return hasListener && result.hasRun() && result.next() != Next.SEND_OUTPUTS;
+    }
+
+    private InlineResult attempt(ConsumerRecord<byte[], byte[]> record, History history) {
+        InlineResult result;
+        try {
+            result = worker.attempt(record, history);
+        } catch (Error e) {
+            source.suspect(record, new Suspicion.Cause(e));
+            throw e;
+        }
+        LoopEngine.requireNoInterrupt();
+        if (result.next() != Next.REPEAT || hasSpoiltState(result)) {
+            return result;
+        }
+        // The pause is short. If a wakeup could end it, a stop would blame the record sooner.
+        new Wakeup().pause(result.delay());
+        return attempt(record, result.history());
+    }
+
+    private void send(
+            ConsumerRecord<byte[], byte[]> record,
+            InlineResult result,
+            LoopProducer<byte[], byte[]>.Sender sender,
+            TransactionProgress progress) {
+        for (ProducerRecord<byte[], byte[]> output : result.outputs()) {
+            if (flushes.add(output)) {
+                sender.flush();
+            }
+            sender.send(output);
+        }
+        if (result.next() == Next.SEND_LETTER) {
+            progress.letters.add(new TransactionProgress.Letter(
+                    new TopicPartition(record.topic(), record.partition()), record.offset(), result.cause()));
+        }
+        progress.records++;
+        lastRecord = record;
+        lastResult = result;
+    }
+
+    @Override
+    public TxnError refusedAlone(String position, TxnError refusal) {
+        ConsumerRecord<byte[], byte[]> record = Objects.requireNonNull(lastRecord);
+        return failed(record, worker.refused(record, Objects.requireNonNull(lastResult), refusal.cause()), true);
+    }
+
+    /** {@return the error of a transaction that aborts because of this record} Prepares its next attempt. */
+    private TxnError failed(ConsumerRecord<byte[], byte[]> record, InlineResult result, boolean isFirst) {
+        Throwable cause = result.cause();
+        if (result.next() == Next.STOP && isFirst) {
+            return LoopErrors.ofRecord(record, LoopErrors.stop(Operation.TRANSFORM, cause, result.problem() + "."));
+        }
+        if (result.next() == Next.WAIT_WITH_ALL) {
+            source.holdAll(result.delay());
+        }
+        boolean isOutage = result.next() == Next.WAIT || result.next() == Next.WAIT_WITH_ALL;
+        source.suspect(record, new Suspicion.Cause(cause, result.delay(), isOutage ? null : result));
+        return LoopErrors.ofRecord(
+                record,
+                isOutage
+                        ? LoopErrors.retriable(Operation.TRANSFORM, cause)
+                        : LoopErrors.abortable(Operation.TRANSFORM, Action.ABORT_AND_REPLAY, cause));
+    }
+
+    private RuntimeException forCaller(ConsumerRecord<byte[], byte[]> record, Throwable thrown) {
+        if (thrown instanceof InterruptedException interrupt) {
+            return new InterruptException(interrupt);
+        }
+        source.suspect(record, new Suspicion.Cause(thrown));
+        String problem = "the transform has failed for the record at " + LoopErrors.position(record);
+        parts.reports.warn(
+                new TopicPartition(record.topic(), record.partition()),
+                problem
+                        + ", and its partition waits for it. If the record itself is invalid, throw a RejectedRecordException. Reason: "
+                        + thrown);
+        return thrown instanceof RuntimeException unchecked ? unchecked : new KafkaException(problem, thrown);
+    }
+}

@@ -1,0 +1,97 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.processor.OutageException;
+import io.github.kafkatxn.processor.PartitionStatus;
+import io.github.kafkatxn.processor.RecordTransform;
+import io.github.kafkatxn.processor.RejectedRecordException;
+import io.github.kafkatxn.result.TxnException;
+import io.github.kafkatxn.result.TxnResult;
+import java.time.Duration;
+import java.util.List;
+import org.apache.kafka.common.errors.InterruptException;
+
+/**
+ * A loop that passes one record at a time to a {@link RecordTransform}. A transaction has all outputs of a record, or
+ * none. {@link TransactionalLoop#builder(ProducerSettings)} builds it; see {@linkplain io.github.kafkatxn.loop the
+ * example}.
+ *
+ * <p>A record is <em>bad</em> if it cannot be deserialized, if its transform throws a {@link RejectedRecordException},
+ * or if a serializer or a broker refuses one of its outputs. It then gets a dead letter instead of its outputs. Without
+ * a dead-letter topic, the loop commits the records before it, and returns {@code STOP}. No other exception causes a
+ * letter.
+ *
+ * <p>Whatever the application does with a result, no record is lost or written twice. One thread at a time may call
+ * {@link #transact}. Any thread may call the other methods.
+ */
+public final class RecordLoop implements AutoCloseable {
+    private final LoopEngine<byte[], byte[]> engine;
+    private final RecordCode code;
+
+    RecordLoop(LoopEngine<byte[], byte[]> engine, RecordCode code) {
+        this.engine = engine;
+        this.code = code;
+    }
+
+    /**
+     * Polls, runs the transform for each record, and commits their outputs and dead letters in one transaction. Slow
+     * records end it after a quarter of {@code transaction.timeout.ms} or {@code max.poll.interval.ms}. The waits and
+     * the recovery are those of {@link TransactionalLoop#transact}.
+     *
+     * <p>If a transform or a serde meets an outage of another system, a call returns a failure with {@code RETRY_CALL}.
+     * Only the partition of that record waits, from 10 ms up to 5 s, or as long as an {@link OutageException} says.
+     *
+     * @param timeout how long to wait for records
+     * @return what was committed, or the failure. A dead letter counts as an input and as an output. Only {@code STOP}
+     *     needs the application: the loop has left its group, and the message names what to change
+     * @throws RuntimeException any other exception of a transform, after the abort. A checked one is the cause of a
+     *     {@code KafkaException}. If the application calls again, the record comes again, and only its partition waits
+     * @throws TxnException if an earlier call has returned {@code STOP}
+     * @throws InterruptException if the thread is interrupted before the last transform has returned. The loop aborts,
+     *     and the flag stays set
+     * @throws IllegalStateException if the loop is closed, or another call is running
+     */
+    public TxnResult<Committed> transact(Duration timeout) {
+        return engine.transact(timeout, code);
+    }
+
+    /**
+     * Stops passing records to the application until {@link #resume()}, and returns at once. A running transaction
+     * still commits. <strong>Keep calling {@code transact},</strong> which keeps the membership. A member that does not
+     * poll makes each rebalance of its group wait.
+     */
+    public void pause() {
+        engine.status().setPaused(true);
+    }
+
+    /** Ends a {@link #pause()}, and returns at once. Does nothing if the loop is not paused. */
+    public void resume() {
+        engine.status().setPaused(false);
+    }
+
+    /**
+     * {@return the position and the lag of each partition of this loop, and the record for which it waits} The list is
+     * sorted by topic and partition, and empty after a stop. This method never waits; the calls of {@code transact}
+     * keep the values up to date.
+     */
+    public List<PartitionStatus> status() {
+        return engine.status().get();
+    }
+
+    /**
+     * Makes the running call of {@link #transact}, or else the next one, return soon. It finishes the record of a
+     * running transform, and commits. A waiting call returns a success without records.
+     */
+    public void wakeup() {
+        engine.wakeup();
+    }
+
+    /**
+     * Wakes a running call and waits for its end. Then closes the clients and the serdes, and leaves the group.
+     *
+     * @throws IllegalStateException if a transform or the listener calls this method
+     */
+    @Override
+    public void close() {
+        engine.close();
+    }
+}

@@ -1,0 +1,178 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.config.PropertyChecks;
+import io.github.kafkatxn.processor.RecordTransform;
+import io.github.kafkatxn.processor.Topic;
+import io.github.kafkatxn.processor.internal.settings.Checks;
+import io.github.kafkatxn.processor.internal.settings.Options;
+import io.github.kafkatxn.processor.internal.settings.Settings;
+import io.github.kafkatxn.processor.internal.settings.TopicTransform;
+import io.github.kafkatxn.processor.internal.transform.InlineWorker;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.result.Operation;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the settings of a {@link RecordLoop}. Not thread-safe.
+ *
+ * <p>The consumer has the producer's properties for brokers, security and serdes. Set others with
+ * {@link #consumerProperty}.
+ */
+public final class RecordLoopBuilder {
+    private final LoopBuilder<byte[], byte[]> bytes;
+    private final Map<String, TopicTransform<?, ?>> routes = new LinkedHashMap<>();
+    private @Nullable String deadLetterTopic;
+
+    RecordLoopBuilder(ProducerSettings settings) {
+        this.bytes = new LoopBuilder<>(
+                settings,
+                chosen -> TransactionalProducer.create(chosen, ByteArraySerializer::new, ByteArraySerializer::new));
+    }
+
+    /**
+     * Adds an input topic. The same transform can run in a processor and in a {@code TransformTester}.
+     *
+     * @param topic the name and the serdes
+     * @param transform runs on the thread that calls {@link RecordLoop#transact}. It can run again for a record
+     * @param <K> key type
+     * @param <V> value type
+     * @return this
+     * @throws IllegalArgumentException if the topic has a transform already, or is a pattern
+     */
+    public <K, V> RecordLoopBuilder on(Topic<K, V> topic, RecordTransform<K, V> transform) {
+        Checks.require(
+                !topic.isPattern(),
+                "a loop cannot read the pattern " + topic + ". Name each topic, or use a processor");
+        Checks.require(!routes.containsKey(topic.name()), "the topic " + topic.name() + " has a transform already");
+        routes.put(
+                topic.name(), new TopicTransform<>(topic, Objects.requireNonNull(transform, "transform"), null, null));
+        return this;
+    }
+
+    /**
+     * Writes each {@linkplain RecordLoop bad record} to this topic, in the transaction of its offset. The letter has
+     * the original key, value and headers, and the headers that {@code DeadLetters} needs to list and replay it.
+     *
+     * @param topic a topic that exists
+     * @return this
+     */
+    public RecordLoopBuilder deadLetterTopic(String topic) {
+        PropertyChecks.checkTopicName("deadLetterTopic", topic);
+        deadLetterTopic = topic;
+        return this;
+    }
+
+    /**
+     * Sets one property of Kafka's consumer, as {@link LoopBuilder#consumerProperty} does.
+     *
+     * @param name as in {@code ConsumerConfig}
+     * @param value its value
+     * @return this
+     */
+    public RecordLoopBuilder consumerProperty(String name, Object value) {
+        bytes.consumerProperty(name, value);
+        return this;
+    }
+
+    /**
+     * Sets several properties of Kafka's consumer.
+     *
+     * @param values names and values
+     * @return this
+     */
+    public RecordLoopBuilder consumerProperties(Map<String, ?> values) {
+        bytes.consumerProperties(values);
+        return this;
+    }
+
+    /**
+     * Sets several properties of Kafka's consumer, for example those of a file.
+     *
+     * @param values names and values, with their defaults
+     * @return this
+     */
+    public RecordLoopBuilder consumerProperties(Properties values) {
+        bytes.consumerProperties(values);
+        return this;
+    }
+
+    /**
+     * Limits the input records of one transaction. By default, only its duration limits them.
+     *
+     * @param records at least 1
+     * @return this
+     */
+    public RecordLoopBuilder maxRecordsPerTransaction(int records) {
+        bytes.maxRecordsPerTransaction(records);
+        return this;
+    }
+
+    /**
+     * Sets the listener for state in memory. A transform can change that state and then fail. So with a listener, each
+     * failure of a transform aborts the transaction. The loop then repeats the records before it, and writes its dead
+     * letter without another call of its transform.
+     *
+     * @param listener hears of partitions and outcomes
+     * @return this
+     * @throws IllegalArgumentException if the builder has a listener already
+     */
+    public RecordLoopBuilder listener(LoopListener listener) {
+        bytes.listener(listener);
+        return this;
+    }
+
+    /**
+     * Creates a loop that reads a consumer group. It connects in its first call.
+     *
+     * @param groupId the id of the group
+     * @return the loop; the caller closes it
+     * @throws IllegalArgumentException names a setting that is invalid or would break the guarantee
+     */
+    public RecordLoop consume(String groupId) {
+        Checks.require(!routes.isEmpty(), "no input topic: call on(topic, transform) at least once");
+        Checks.require(
+                !routes.containsKey(deadLetterTopic),
+                "deadLetterTopic=" + deadLetterTopic
+                        + " is also an input topic: the loop would read its own dead letters");
+        Checks.require(
+                !bytes.settings.properties().containsKey(ProducerConfig.PARTITIONER_CLASS_CONFIG),
+                "partitioner.class cannot be set, because the producer of this loop receives only bytes."
+                        + " Name the partition in the ProducerRecord of an output");
+        LoopConsumerSettings input =
+                LoopConsumerSettings.of(bytes.settings, bytes.properties, groupId, routes.keySet(), false);
+        Settings ofWorker = workerSettings(input);
+        LoopParts<byte[], byte[]> parts = new LoopParts<>(bytes.settings, bytes.producers, input);
+        GroupSource<byte[], byte[]> source = new GroupSource<>(
+                parts,
+                all -> new KafkaConsumer<>(all, new ByteArrayDeserializer(), new ByteArrayDeserializer()),
+                bytes.listener,
+                true);
+        InlineWorker worker = new InlineWorker(
+                ofWorker, late -> parts.wakeup.stop(LoopErrors.stop(Operation.SEND, late, "correct the transform.")));
+        return new RecordLoop(
+                new LoopEngine<>(parts, source, bytes.maxRecords, worker::close),
+                new RecordCode(parts, source, worker, bytes.listener != null));
+    }
+
+    /** The worker creates no client. It needs the properties for the serdes, and for the size limit of an output. */
+    private Settings workerSettings(LoopConsumerSettings input) {
+        Options options = new Options(input.groupId(), false);
+        options.instance = bytes.settings.transactionalId();
+        options.routes.putAll(routes);
+        options.deadLetterTopic = deadLetterTopic;
+        options.hooks.addAll(bytes.settings.hooks());
+        options.consumerProperties.putAll(input.deserializerProperties());
+        options.producerProperties.putAll(bytes.settings.properties());
+        options.producerProperties.remove(ProducerConfig.TRANSACTIONAL_ID_CONFIG);
+        return Settings.of(options);
+    }
+}
