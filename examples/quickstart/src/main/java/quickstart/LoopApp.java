@@ -1,18 +1,19 @@
 package quickstart;
 
-import io.github.kafkatxn.loop.Committed;
 import io.github.kafkatxn.loop.TransactionalLoop;
+import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
-import io.github.kafkatxn.result.TxnResult;
+import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.TxnException;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.BooleanSupplier;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.common.serialization.Serdes;
 
 /** Pays each order exactly once. The loop recovers from failures, and throws only if a person must change something. */
 public final class LoopApp {
+    static final Topic<String, String> ORDERS = Topic.of("orders", Serdes::String, Serdes::String);
+    static final Topic<String, String> PAYMENTS = Topic.of("payments", Serdes::String, Serdes::String);
+
     public static void main(String[] args) throws InterruptedException {
         Launcher.run(args, LoopApp::run);
     }
@@ -22,17 +23,17 @@ public final class LoopApp {
                 .bootstrapServers(servers)
                 .transactionalId("payments-" + instance)
                 .build();
-        try (var loop = TransactionalLoop.builder(settings, StringSerializer::new, StringSerializer::new)
-                .consume("payments", List.of("orders"), StringDeserializer::new, StringDeserializer::new)) {
+        try (var loop = TransactionalLoop.builder(settings)
+                .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), "paid " + order.value()))
+                .deadLetterTopic("orders-dead")
+                .consume("payments")) {
             while (running.getAsBoolean()) {
-                TxnResult<Committed> result = loop.transact(Duration.ofSeconds(1), (orders, outputs) -> {
-                    for (var order : orders) {
-                        outputs.send(new ProducerRecord<>("payments", order.key(), "paid " + order.value()));
+                loop.transact(Duration.ofSeconds(1)).error().ifPresent(error -> {
+                    if (error.action() == Action.STOP) {
+                        throw new TxnException(error); // A person must change what the message names.
                     }
+                    System.out.println(error.description()); // The loop follows each other action itself.
                 });
-                if (!result.isSuccess() || result.orElseThrow().inputs() > 0) {
-                    System.out.println(result);
-                }
             }
         }
     }

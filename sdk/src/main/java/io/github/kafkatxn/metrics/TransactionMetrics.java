@@ -30,7 +30,7 @@ import org.apache.kafka.common.TopicPartition;
  *         .listener(metrics)              // records, outages, transactions, Kafka clients
  *
  * ProducerSettings.builder()
- *         .listener(metrics)              // transactions of a producer without a processor
+ *         .listener(metrics)              // transactions of a producer; for a loop, also its records, lag and clients
  * }</pre>
  *
  * <table>

@@ -1,0 +1,44 @@
+package quickstart.service;
+
+import io.github.kafkatxn.processor.Outputs;
+import io.github.kafkatxn.processor.RejectedRecordException;
+import io.github.kafkatxn.processor.Topic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.serialization.Serdes;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Books each order as a debit and a credit. This is the part to replace with your own code. */
+final class Transfers {
+    record Order(@Nullable String from, @Nullable String to, long cents) {}
+
+    record Booking(String account, long cents) {}
+
+    static final Topic<String, Order> ORDERS = json("orders", Order.class);
+    static final Topic<String, Booking> DEBITS = json("debits", Booking.class);
+    static final Topic<String, Booking> CREDITS = json("credits", Booking.class);
+
+    private Transfers() {}
+
+    static void book(ConsumerRecord<String, Order> record, Outputs outputs) {
+        Order order = record.value();
+        if (order == null || order.from() == null || order.to() == null || order.cents() <= 0) {
+            throw new RejectedRecordException("an order needs two accounts and a positive amount");
+        }
+        outputs.send(DEBITS, order.from(), new Booking(order.from(), order.cents()));
+        outputs.send(CREDITS, order.to(), new Booking(order.to(), order.cents()));
+    }
+
+    private static <V> Topic<String, V> json(String name, Class<V> type) {
+        JsonMapper mapper = JsonMapper.builder()
+                .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT) // otherwise 2.99 cents become 2
+                .build();
+        return Topic.of(
+                name,
+                Serdes::String,
+                () -> Serdes.serdeFrom(
+                        (topic, value) -> value == null ? null : mapper.writeValueAsBytes(value),
+                        (topic, bytes) -> bytes == null ? null : mapper.readValue(bytes, type)));
+    }
+}

@@ -1,0 +1,5 @@
+/** A complete service with a loop. It needs no class of the package {@code quickstart}. */
+@NullMarked
+package quickstart.service;
+
+import org.jspecify.annotations.NullMarked;
