@@ -1,15 +1,30 @@
 package io.github.kafkatxn.contract.promise;
 
+import io.github.kafkatxn.loop.TransactionalLoop;
+
 /** The ways to run a transform. */
 enum ApplicationKind {
     PROCESSOR,
     /** A loop whose code receives a list of records. */
-    LIST_LOOP;
+    LIST_LOOP,
+    /** A loop whose code receives one record at a time. */
+    RECORD_LOOP;
 
     Application start(Setup setup) {
         return switch (this) {
             case PROCESSOR -> ProcessorApplication.start(setup);
             case LIST_LOOP -> ListLoop.start(setup);
+            case RECORD_LOOP -> recordLoop(setup);
         };
+    }
+
+    private static Application recordLoop(Setup setup) {
+        var builder = TransactionalLoop.builder(LoopApplication.producerSettings(setup))
+                .consumerProperties(setup.connection)
+                .consumerProperties(setup.consumerProperties);
+        setup.inputs.values().forEach(input -> builder.on(input.topic(), input.transform()));
+        setup.deadLetterTopic.ifPresent(builder::deadLetterTopic);
+        var loop = builder.consume(setup.group);
+        return new LoopApplication(setup, () -> loop.transact(LoopApplication.POLL), loop::wakeup, loop);
     }
 }

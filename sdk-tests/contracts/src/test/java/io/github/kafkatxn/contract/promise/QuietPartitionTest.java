@@ -1,4 +1,4 @@
-package io.github.kafkatxn.contract.group;
+package io.github.kafkatxn.contract.promise;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
@@ -11,7 +11,6 @@ import io.github.kafkatxn.contract.support.ApacheKafkaTarget;
 import io.github.kafkatxn.contract.support.ClusterProbe;
 import io.github.kafkatxn.contract.support.KafkaTarget;
 import io.github.kafkatxn.contract.support.OnCluster;
-import io.github.kafkatxn.contract.support.ProcessorFixture;
 import io.github.kafkatxn.internal.group.OffsetRenewal;
 import io.github.kafkatxn.internal.group.RenewalSchedules;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
@@ -44,7 +43,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Tag("exhaustive")
 @OnCluster(OWN)
-class QuietPartitionTest extends ProcessorFixture {
+class QuietPartitionTest extends PromiseFixture {
     private static final OffsetRenewal.Schedule OFTEN =
             new OffsetRenewal.Schedule(Duration.ofSeconds(1), Duration.ofSeconds(3));
     private static final OffsetRenewal.Schedule NEVER =
@@ -63,7 +62,7 @@ class QuietPartitionTest extends ProcessorFixture {
     final KafkaTarget target = new ApacheKafkaTarget(kafka, 2, "alice");
 
     /** Makes a group subscribe to its input, and copy it, until the result is closed. */
-    private interface Application {
+    private interface Subscriber {
         AutoCloseable subscribe(Topics topics);
     }
 
@@ -71,6 +70,8 @@ class QuietPartitionTest extends ProcessorFixture {
         return List.of(
                 new Variant("processor", this::processor),
                 new Variant("processor-without-own-commit", this::processor).restarted(),
+                new Variant("loop", loop(ApplicationKind.LIST_LOOP)),
+                new Variant("loop-without-own-commit", loop(ApplicationKind.RECORD_LOOP)).restarted(),
                 new Variant("retry-topic", this::throughRetryTopic),
                 new Variant("tenant-without-acl", new Tenant()));
     }
@@ -106,14 +107,14 @@ class QuietPartitionTest extends ProcessorFixture {
 
     private final class Variant {
         private final Topics topics;
-        private final Application application;
+        private final Subscriber application;
         private AutoCloseable subscription;
 
-        Variant(String name, Application application) {
+        Variant(String name, Subscriber application) {
             this(name, application, OFTEN);
         }
 
-        Variant(String name, Application application, OffsetRenewal.Schedule schedule) {
+        Variant(String name, Subscriber application, OffsetRenewal.Schedule schedule) {
             this.topics = new Topics(unique(name), topic("in", 1), topic("out", 1), topic("dead", 1), 1);
             this.application = application;
             RenewalSchedules.shorten(topics.group(), schedule);
@@ -140,6 +141,12 @@ class QuietPartitionTest extends ProcessorFixture {
         }
     }
 
+    private Subscriber loop(ApplicationKind kind) {
+        return topics -> start(copy(kind, topics)
+                .consumerProperty("group.protocol", "consumer")
+                .consumerProperty("fetch.max.wait.ms", 500));
+    }
+
     private Processor processor(Topics topics) {
         return start(builder(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
     }
@@ -161,7 +168,7 @@ class QuietPartitionTest extends ProcessorFixture {
     }
 
     /** The processor keeps running, but its pattern drops the topic while the principal may not describe it. */
-    private final class Tenant implements Application {
+    private final class Tenant implements Subscriber {
         private boolean started;
 
         @Override
