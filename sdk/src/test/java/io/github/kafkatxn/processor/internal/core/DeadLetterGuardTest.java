@@ -4,32 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.TransformOrder;
 import io.github.kafkatxn.processor.WaitReason;
-import io.github.kafkatxn.processor.internal.core.failure.Consequence;
 import io.github.kafkatxn.processor.internal.core.failure.Fate;
-import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
 import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-class DeadLetterGuardTest extends CoreFixture {
-    private static final byte[] KEY = {1};
-
-    /** The records that have left, and their fates. */
-    private final List<BufferedRecord> letters = new ArrayList<>();
-
-    private final List<Fate.Failed> fates = new ArrayList<>();
-
-    DeadLetterGuardTest() {
-        core = newCore(2, 2);
-    }
-
+class DeadLetterGuardTest extends GuardFixture {
     @Test
     void aSuccessGivesTheSuspendedRecordsTheirAttemptsAgain() {
         PartitionQueue queue = assign();
@@ -344,85 +330,121 @@ class DeadLetterGuardTest extends CoreFixture {
         assertThat(core.workers().nextTaskAt()).isEqualTo(Times.NEVER);
     }
 
-    /** {@return for each of the next letters, how many whole minutes have passed} Every attempt fails. */
-    private List<Long> minutesOfLetters(int count) {
-        long start = now;
-        List<Long> minutes = new ArrayList<>();
-        while (minutes.size() < count) {
-            assertThat(core.workers().nextTaskAt()).as("the next attempt").isNotEqualTo(Times.NEVER);
-            int before = letters.size();
-            giveUpNext();
-            if (letters.size() > before) {
-                minutes.add(Duration.ofNanos(now - start).toMinutes());
-            }
-        }
-        return minutes;
+    @Test
+    void movesLettersAndHeirsTogetherBlameAtMostFourTimesTheLimit() {
+        core = newCore(1, 2, false, "retry");
+        ownFailureWithRecordsBehind(8);
+        poll(assign(), 4);
+        giveUpAll(2);
+        giveUpWithoutRetryTopics(2);
+        assertThat(fates).hasSize(4);
+        fates.clear();
+
+        giveUpAll(9);
+
+        assertThat(blames())
+                .filteredOn(blamed -> blamed)
+                .as("the own failure, and four heirs")
+                .hasSize(5);
     }
 
-    private void pollOtherTopic(int count) {
-        PartitionQueue queue = assign("other", PartitionRules.ofRecords(TransformOrder.KEY));
-        for (int offset = 0; offset < count; offset++) {
-            var input = new ConsumerRecord<byte[], byte[]>("other", 0, offset, null, null);
-            core.input().polled(queue, List.of(new BufferedRecord(queue, input)), null, now);
-        }
-    }
-
-    private void pollBlamedRetries(int count) {
-        pollRetries("retry", count, FAILURE.getClass().getName());
-    }
-
-    private void pollRetries(String topic, int count, String ownFailure) {
-        PartitionQueue queue = assign(topic, PartitionRules.ofRecords(TransformOrder.KEY));
-        for (int offset = 0; offset < count; offset++) {
-            var original = new ConsumerRecord<byte[], byte[]>("in", 0, offset, null, null);
-            var origin = new RetryOrigin(original, 0, null, ownFailure, topic.equals("replays"));
-            var retry = new ConsumerRecord<byte[], byte[]>(topic, 0, offset, null, null);
-            core.input().polled(queue, List.of(new BufferedRecord(queue, retry, origin)), null, now);
-        }
-    }
-
-    private void ownFailureWithRecordsBehind(int behind) {
-        PartitionQueue queue = assign();
-        failOnce(poll(queue, 1 + behind, KEY, null).subList(0, 1));
-        poll(assign(), 1);
+    @Test
+    void blamedMovesUseTheLimitOfTheRetriesWithoutBlame() {
+        core = newCore(1, 2, false, "retry");
+        poll(assign(), 3);
         transformNext();
+        giveUpAll(2);
+        pollRetries("retry", 1, null);
+
+        giveUpNext();
+
+        assertThat(letters).hasSize(2);
     }
 
-    /** Their next attempts are due in a second. */
-    private void failOnce(List<BufferedRecord> records) {
-        records.forEach(record -> failNext(new Verdict.TryAgain(Duration.ofSeconds(1), true), 1));
-    }
-
-    private List<Boolean> blames() {
-        return fates.stream().map(fate -> ((Fate.Retry) fate).ownFailure()).toList();
-    }
-
-    private void giveUpAll(int attempts) {
-        for (int i = 0; i < attempts; i++) {
-            giveUpNext();
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSuccessThatBeganAtTheSameTimeOvertakesNothing(boolean endsFirst) {
+        poll(assign(), 4);
+        Task good = core.workers().nextTask(now);
+        Task failing = core.workers().nextTask(now++);
+        if (endsFirst) {
+            core.workers().transformed(good, outputs(1));
         }
-    }
-
-    private BufferedRecord giveUpNext() {
-        return giveUpNext(FAILURE);
-    }
-
-    private BufferedRecord giveUpNext(Exception failure) {
-        Task task = core.workers().nextTask(now);
-        while (task == null) {
-            now = core.workers().nextTaskAt();
-            task = core.workers().nextTask(now);
+        core.workers().failed(failing, new Verdict.TryAgain(Duration.ofSeconds(1), true), Set.of(), now);
+        if (!endsFirst) {
+            core.workers().transformed(good, outputs(1));
         }
-        giveUp(task, failure);
-        return task.first;
+
+        giveUpAll(3);
+
+        assertThat(letters).hasSize(2).doesNotContain(failing.first);
     }
 
-    private void giveUp(Task task, Exception failure) {
-        Verdict verdict = new Verdict.GiveUp(1, Verdict.GiveUp.Reason.ATTEMPTS, failure);
-        if (core.workers().failed(task, verdict, Set.of(), now) instanceof Consequence.Leaves leaves) {
-            letters.add(task.first);
-            fates.add(leaves.fate());
-            core.workers().gaveUp(task, new Result(List.of(), 0, leaves.fate()));
-        }
+    @Test
+    void anEarlySuccessResumesOnlyTheSuspendedRecordThatItHasOvertaken() {
+        core = newCore(3, 2);
+        poll(assign(), 5);
+        Task overtaken = core.workers().nextTask(now++);
+        Task good = core.workers().nextTask(now++);
+        giveUpAll(3);
+        giveUp(overtaken, FAILURE);
+
+        core.workers().transformed(good, outputs(1));
+
+        assertThat(core.workers().delayedRecords()).isOne();
+        assertThat(core.workers().nextTask(now).first).isSameAs(overtaken.first);
+        assertThat(core.workers().nextTask(now)).isNull();
+    }
+
+    @Test
+    void aSuspendedRecordThatAnOperatorGivesUpStartsOnlyOnce() {
+        BufferedRecord suspended = poll(assign(), 3).get(2);
+        giveUpAll(3);
+
+        core.status().requestDeadLetter(suspended);
+
+        assertThat(core.workers().nextTask(now).first).isSameAs(suspended);
+        assertThat(core.workers().nextTaskAt()).isEqualTo(Times.NEVER);
+    }
+
+    @Test
+    void aSuspendedRecordOutlastsTheLossOfAnotherPartitionAndTheDeletionOfItsTopic() {
+        BufferedRecord suspended = poll(assign(), 3).get(2);
+        giveUpAll(3);
+
+        core.input().remove(List.of(assign()));
+        core.input().forgetTopic("in");
+
+        assertThat(core.workers().suspendedRecords()).isOne();
+        assertThat(core.workers().delayedRecords()).isOne();
+        assertThat(giveUpNext()).isSameAs(suspended);
+        assertThat(letters).hasSize(2);
+    }
+
+    @Test
+    void aForgottenTopicLosesItsCountAndLeavesTheOthersAlone() {
+        poll(assign(), 2);
+        giveUpAll(2);
+        pollOtherTopic(3);
+        giveUpAll(3);
+
+        core.input().forgetTopic("in");
+        poll(assign(), 1);
+        giveUpNext();
+
+        assertThat(letters).hasSize(5);
+        assertThat(core.workers().suspendedRecords()).isOne();
+    }
+
+    @Test
+    void aRecordThatLeavesDoesNotShortenTheWaitOfASuspendedOne() {
+        poll(assign(), 3);
+        giveUpAll(3);
+        long due = core.workers().nextTaskAt();
+        pollRetries("replays", 1, null);
+
+        giveUpNext();
+
+        assertThat(core.workers().nextTaskAt()).isEqualTo(due).isGreaterThan(now);
     }
 }
