@@ -156,6 +156,35 @@ class RunTest extends CoreFixture {
         assertThat(records).allMatch(BufferedRecord::hasOutputs);
     }
 
+    @Test
+    void aRunDoesNotOvertakeTheFailedRecordOfAKey() throws InterruptedException {
+        byte[] key = {1};
+        poll(queue, 1, key, null);
+        failNext(new Verdict.TryAgain(Duration.ofHours(1), true), 0);
+        poll(queue, 1);
+        poll(queue, 1, key, null);
+        List<BufferedRecord> withoutKey = poll(queue, 1);
+
+        assertThat(succeed(shared.workers.take(), 1).records).isEqualTo(withoutKey);
+    }
+
+    @Test
+    void theLastTaskOfARunCountsAsRunningUntilItEnds() {
+        poll(queue, 2);
+        Task first = core.workers().nextTask(now);
+        Run run = core.workers().runFrom(first);
+        Task last = run.next(first, outputs(1), now);
+        assertThat(run.next(last, outputs(1), now)).isNull();
+
+        core.workers().endRun(run, last);
+        assertThat(queue.backlog.isRunning()).isTrue();
+        assertThat(core.workers().nextTask(now)).isNull();
+        assertThat(core.scheduler.isIdle()).isFalse();
+
+        core.workers().transformed(last, outputs(1));
+        assertThat(queue.backlog.isRunning()).isFalse();
+    }
+
     /** {@return the task after this many successes} */
     private Task succeed(Task first, int count) throws InterruptedException {
         Task task = first;
