@@ -1,28 +1,22 @@
 package io.github.kafkatxn.loop;
 
-import io.github.kafkatxn.internal.admin.Answer;
-import io.github.kafkatxn.internal.admin.Answers;
+import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.group.RenewalSchedules;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.loop.PartitionPosition.Stage;
-import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.processor.internal.transform.InlineResult;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.result.Action;
-import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
-import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
@@ -34,21 +28,18 @@ final class GroupSource<K, V> implements Source<K, V> {
     /** Applies while a partition waits for its position or for the end of a back-off. */
     private static final Duration SHORT_POLL = Duration.ofMillis(10);
 
-    private static final Duration LAG_INTERVAL = Duration.ofSeconds(2);
-
     private final LoopParts<?, ?> parts;
     private final Positions<K, V> positions;
     private final GroupMember<K, V> member;
     private final GroupStarts<K, V> starts;
     private final GroupOffsets offsets;
-    private final RepeatedQuestion<Map<TopicPartition, Long>> endsQuestion;
-    private final Map<TopicPartition, Long> ends = new HashMap<>();
+    private final GroupStatus status;
 
     /** The offsets of the records, once the transaction has them. */
     private Map<TopicPartition, OffsetAndMetadata> sent = Map.of();
 
     private int lastPollSize;
-    private Deadline holdOfAll = Deadline.in(Duration.ZERO);
+    private @Nullable Suspicion holdOfAll;
 
     /** The exception of a poll in a transaction. The loop first commits the records before it. */
     private @Nullable KafkaException postponed;
@@ -61,14 +52,12 @@ final class GroupSource<K, V> implements Source<K, V> {
             boolean recordsStayUnchanged) {
         this.parts = parts;
         StateEvents events = new StateEvents(
-                listener,
-                failure -> parts.wakeup.stop(LoopErrors.stop(
-                        Operation.TRANSFORM, failure, "correct the LoopListener, which has thrown this exception.")));
+                listener, failure -> parts.wakeup.stop(LoopErrors.stop(Causes.message(failure), failure)));
         this.positions = new Positions<>(events, RenewalSchedules.of(parts.input.groupId()), recordsStayUnchanged);
         this.member = new GroupMember<>(parts, consumers, positions);
         this.starts = new GroupStarts<>(parts, positions, member);
         this.offsets = new GroupOffsets(parts, positions, member);
-        this.endsQuestion = new RepeatedQuestion<>(this::askForEnds);
+        this.status = new GroupStatus(parts, positions.all());
     }
 
     @Override
@@ -84,6 +73,7 @@ final class GroupSource<K, V> implements Source<K, V> {
     @Override
     public List<ConsumerRecord<K, V>> poll(Duration timeout, int limit) {
         open();
+        holdOfAll = holdOfAll == null || holdOfAll.isDue(System.nanoTime()) ? null : holdOfAll;
         lastPollSize = 0;
         try {
             lastPollSize = member.poll(shortened(timeout), isHeld());
@@ -106,7 +96,7 @@ final class GroupSource<K, V> implements Source<K, V> {
     }
 
     private boolean isHeld() {
-        return parts.status.isPaused() || !holdOfAll.hasPassed();
+        return parts.status.isPaused() || holdOfAll != null;
     }
 
     private Duration shortened(Duration timeout) {
@@ -198,9 +188,9 @@ final class GroupSource<K, V> implements Source<K, V> {
                 .orElse(null);
     }
 
-    /** Returns no record of any partition for this time. */
-    void holdAll(Duration delay) {
-        holdOfAll = Deadline.in(delay);
+    /** Returns no record of any partition until the end of this delay. */
+    void holdAll(Suspicion.Cause outage) {
+        holdOfAll = Suspicion.ofOne(-1, null, outage, System.nanoTime());
     }
 
     @Override
@@ -223,30 +213,8 @@ final class GroupSource<K, V> implements Source<K, V> {
         publishStatus();
     }
 
-    /** With READ_COMMITTED, an open transaction on an input topic would hide all later records. */
-    private Answer<Map<TopicPartition, Long>> askForEnds(Deadline deadline) {
-        List<TopicPartition> partitions =
-                positions.all().stream().map(position -> position.partition).toList();
-        return parts.admin
-                .topics()
-                .offsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED, deadline)
-                .settled()
-                .map(Answers::values);
-    }
-
     private void publishStatus() {
-        if (!positions.all().isEmpty()) {
-            endsQuestion.poll(LAG_INTERVAL).flatMap(Answer::value).ifPresent(ends::putAll);
-        }
-        parts.status.publish(positions.all().stream().map(this::statusOf).toList());
-    }
-
-    private PartitionStatus statusOf(PartitionPosition<K, V> position) {
-        Long end = ends.get(position.partition);
-        long lag = end == null || position.offset() < 0 ? -1 : Math.max(0, end - position.offset());
-        Suspicion suspicion = position.suspicion();
-        return new PartitionStatus(
-                position.partition, position.offset(), lag, suspicion == null ? null : LoopStatus.waitOf(suspicion));
+        status.publish(holdOfAll);
     }
 
     @Override

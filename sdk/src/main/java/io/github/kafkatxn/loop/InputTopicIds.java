@@ -22,6 +22,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InconsistentTopicIdException;
 import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
 
@@ -102,7 +103,9 @@ final class InputTopicIds {
             } catch (InterruptException e) {
                 throw e;
             } catch (KafkaException e) {
-                problem = e;
+                problem = e instanceof TimeoutException
+                        ? new TimeoutException("no broker of the cluster in bootstrap.servers answers", e)
+                        : e;
             }
         });
     }

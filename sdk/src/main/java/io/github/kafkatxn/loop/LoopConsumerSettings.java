@@ -66,7 +66,9 @@ record LoopConsumerSettings(
                 other == null || other.toString().trim().equals(group),
                 "group.id=" + other + " differs from the loop's group id " + group + ". Remove the property");
         for (String name : List.of("key.deserializer", "value.deserializer")) {
-            require(!all.containsKey(name), name + " cannot be set: pass the deserializers to the builder");
+            require(
+                    !all.containsKey(name),
+                    name + " cannot be set: the loop takes its deserializers from Topic.of(...) or consume(...)");
         }
         ConsumerRules rules = new ConsumerRules("loop", 1);
         if (shareGroup) {

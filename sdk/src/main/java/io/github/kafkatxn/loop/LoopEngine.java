@@ -5,6 +5,7 @@ import io.github.kafkatxn.internal.failure.AcknowledgementErrors;
 import io.github.kafkatxn.internal.group.PermanentFailures;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.loop.Source.TimeLimit;
+import io.github.kafkatxn.processor.internal.core.Packing;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.Operation;
@@ -42,6 +43,14 @@ final class LoopEngine<K, V> {
          */
         boolean run(List<ConsumerRecord<K, V>> records, TransactionProgress progress) throws E;
 
+        /** {@return how the producer must send the outputs of the first records} */
+        default Packing packing() {
+            return Packing.ORDINARY;
+        }
+
+        /** An output of the transaction has not reached its topic in time. */
+        default void undelivered() {}
+
         /** {@return the result of the call, after an output of the only record of a transaction was refused} */
         default TxnError refusedAlone(String position, TxnError refusal) {
             return LoopErrors.refusedOutput(position, refusal);
@@ -53,7 +62,7 @@ final class LoopEngine<K, V> {
     private final Source<K, V> source;
     private final TransactionSize size;
     private final Runnable onClose;
-    private final AccessRefusals refusals = new AccessRefusals(FOR_EVER);
+    private final AccessRefusals refusals;
     private final PermanentFailures permanentFailures;
 
     /** Held during a call, so that {@link #close()} can wait for it. Guards the fields below and all parts. */
@@ -72,6 +81,7 @@ final class LoopEngine<K, V> {
     LoopEngine(LoopParts<?, ?> parts, Source<K, V> source, int maxRecords, Runnable onClose) {
         this.parts = parts;
         this.wakeup = parts.wakeup;
+        this.refusals = parts.refusals;
         this.source = source;
         this.size = new TransactionSize(maxRecords);
         this.onClose = onClose;
@@ -92,11 +102,22 @@ final class LoopEngine<K, V> {
             if (closed) {
                 throw new IllegalStateException("The loop is closed");
             }
-            return attempt(timeout.compareTo(FOR_EVER) < 0 ? timeout : FOR_EVER, code);
+            TxnResult<Committed> result;
+            do {
+                result = attempt(timeout.compareTo(FOR_EVER) < 0 ? timeout : FOR_EVER, code);
+            } while (result.error().filter(LoopEngine::isStepToLetter).isPresent());
+            return result;
         } finally {
             wakeup.clear();
             lock.unlock();
         }
+    }
+
+    /**
+     * An abort on the way to a dead letter is no failure of the call. Each one brings its record closer to a verdict.
+     */
+    private static boolean isStepToLetter(TxnError error) {
+        return error.operation() == Operation.TRANSFORM && error.action() == Action.ABORT_AND_REPLAY;
     }
 
     private <E extends Exception> TxnResult<Committed> attempt(Duration timeout, Code<K, V, E> code) throws E {
@@ -106,7 +127,18 @@ final class LoopEngine<K, V> {
             wakeup.throwIfStopped();
             return records.isEmpty() ? idle() : TxnResult.success(commit(records, code, progress));
         } catch (LoopFailure e) {
-            return failure(undo(null, false).orElse(e.error));
+            // A rebalance drops the verdict of a rejected record, so a slow rejection could repeat for ever.
+            boolean isRejected = progress.records == 0 && isStepToLetter(e.error);
+            Optional<TxnError> tooSlow = isRejected
+                    ? size.failed(
+                            1,
+                            progress.firstRecord,
+                            progress.duration(),
+                            progress.duration(),
+                            source.timeLimit(),
+                            e.error)
+                    : Optional.empty();
+            return failure(undo(null, false).or(() -> tooSlow).orElse(e.error));
         } catch (Throwable e) {
             boolean isOfCaller = progress.isInWork || e instanceof InterruptException;
             if (!isOfCaller && (e instanceof KafkaException || e instanceof TxnException)) {
@@ -164,6 +196,7 @@ final class LoopEngine<K, V> {
 
     private <E extends Exception> Committed commit(
             List<ConsumerRecord<K, V>> first, Code<K, V, E> code, TransactionProgress progress) throws E {
+        parts.producer.pack(code.packing());
         Transaction<?, ?> transaction = parts.producer.begin();
         progress.budget = Deadline.in(TransactionSize.budget(timeLimit()));
         progress.firstRecord = LoopErrors.position(first.get(0));
@@ -237,6 +270,9 @@ final class LoopEngine<K, V> {
         }
         if (failure.recordLevel()) {
             return Optional.of(LoopErrors.whileSearching(failure));
+        }
+        if (LoopErrors.isUndelivered(failure)) {
+            code.undelivered();
         }
         parts.reports.failed(progress, failure);
         return size.failed(

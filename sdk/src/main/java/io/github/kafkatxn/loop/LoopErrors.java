@@ -2,7 +2,7 @@ package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.failure.OutageExceptions;
-import io.github.kafkatxn.processor.OutageException;
+import io.github.kafkatxn.processor.internal.rules.FailureRules;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.ErrorClassifier;
@@ -45,7 +45,7 @@ final class LoopErrors {
 
     static boolean isOutage(Throwable failure) {
         return Causes.of(failure)
-                .anyMatch(cause -> cause instanceof OutageException || OutageExceptions.isOutage(cause));
+                .anyMatch(cause -> FailureRules.isOwnOutage(cause) || OutageExceptions.isOutage(cause));
     }
 
     /**
@@ -105,6 +105,12 @@ final class LoopErrors {
 
     static TxnError retriable(Operation operation, Throwable cause) {
         return error(operation, ErrorCategory.RETRIABLE, Action.RETRY_CALL, cause, CALL_AGAIN);
+    }
+
+    /** {@return the reason to stop, for a problem whose text has its own advice} */
+    static TxnError stop(String problem, Throwable cause) {
+        String nextStep = "correct that, and start the application again.";
+        return with(stop(Operation.TRANSFORM, cause, nextStep), Action.STOP, problem, nextStep);
     }
 
     static TxnError stop(Operation operation, Throwable cause, String remedy) {

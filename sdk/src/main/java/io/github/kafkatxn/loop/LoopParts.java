@@ -2,6 +2,7 @@ package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.failure.AccessRefusals;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import java.util.function.Function;
@@ -14,6 +15,7 @@ import java.util.function.Function;
  */
 final class LoopParts<K, V> {
     final Wakeup wakeup = new Wakeup();
+    final AccessRefusals refusals = new AccessRefusals(LoopEngine.FOR_EVER);
     final LoopConsumerSettings input;
     final LoopReports reports;
     final LoopStatus status;

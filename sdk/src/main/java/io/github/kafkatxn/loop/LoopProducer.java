@@ -5,6 +5,8 @@ import io.github.kafkatxn.internal.config.Timeouts;
 import io.github.kafkatxn.internal.failure.FencingCounter;
 import io.github.kafkatxn.internal.group.Fencing;
 import io.github.kafkatxn.internal.record.RecordParts;
+import io.github.kafkatxn.processor.internal.core.Packing;
+import io.github.kafkatxn.processor.internal.settings.ProducerSetup;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener;
@@ -14,13 +16,16 @@ import io.github.kafkatxn.producer.internal.OffsetsListener;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.PartitionInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,15 +54,16 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
     /** Why the producer was discarded, until a new one works. */
     private @Nullable TxnError discardedBy;
 
-    /** The longest call that the input allows, and the limit of the present producer. */
-    private Duration callLimit = LoopEngine.FOR_EVER;
-
-    private Duration appliedLimit = LoopEngine.FOR_EVER;
+    private Tuning needed = new Tuning(LoopEngine.FOR_EVER, Packing.ORDINARY);
+    private Tuning applied = needed;
 
     /** KafkaProducer can split a batch with a tiny and a too large record for ever, and then reports only a timeout. */
     private boolean hasTimedOutAfterSplit;
 
     private @Nullable Sender sender;
+
+    /** The settings whose change needs a new producer. */
+    private record Tuning(Duration callLimit, Packing packing) {}
 
     /**
      * The end of a transaction after a failure.
@@ -84,14 +90,24 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
         return batchSize.settings();
     }
 
-    /** Shortens the call timeout. That needs a new producer, unless the limit is the same as before. */
+    /** Shortens the call timeout of the next transactions. */
     void limitCalls(Duration limit) {
-        callLimit = limit;
+        needed = new Tuning(limit, needed.packing);
+    }
+
+    void pack(Packing packing) {
+        needed = new Tuning(needed.callLimit, packing);
+    }
+
+    TxnResult<List<PartitionInfo>> partitionsFor(String topic) {
+        return Objects.requireNonNull(producer).partitionsFor(topic);
     }
 
     private ProducerSettings nextSettings() {
         ProducerSettings.Builder next = settings().toBuilder().listener(this);
-        appliedLimit = callLimit;
+        applied = needed;
+        ProducerSetup.apply(needed.packing, next);
+        Duration callLimit = needed.callLimit;
         if (callLimit.compareTo(settings().callTimeout()) < 0) {
             long block = Timeouts.millis(settings().properties(), ProducerConfig.MAX_BLOCK_MS_CONFIG);
             next.callTimeout(callLimit)
@@ -103,7 +119,7 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
     /** Makes sure that the producer can begin a transaction, and that all earlier ones have ended. */
     void prepare() {
         if (producer != null
-                && appliedLimit.equals(callLimit)
+                && applied.equals(needed)
                 && !renewal.beginIfDue()
                 && !batchSize.shrinks(producer)
                 && producer.init().isSuccess()) {

@@ -101,17 +101,17 @@ final class LoopStatus {
                 : new Wait(status.position(), WaitReason.COMMIT, cluster.since, cluster.failure, null);
     }
 
-    static Wait waitOf(Suspicion suspicion) {
+    static Wait waitOf(Suspicion suspicion, long position) {
         Throwable failure = suspicion.cause().failure();
         return new Wait(
-                suspicion.from(),
+                Math.max(position, suspicion.from()),
                 LoopErrors.isOutage(failure) ? WaitReason.OUTAGE : WaitReason.RETRY,
                 instantOf(suspicion.since()),
                 failure.toString(),
                 null);
     }
 
-    private static Instant instantOf(long nanoTime) {
+    static Instant instantOf(long nanoTime) {
         return Instant.now().minusNanos(System.nanoTime() - nanoTime);
     }
 }

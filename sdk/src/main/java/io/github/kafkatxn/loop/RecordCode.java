@@ -1,7 +1,10 @@
 package io.github.kafkatxn.loop;
 
+import io.github.kafkatxn.internal.record.OwnedRecord;
 import io.github.kafkatxn.internal.record.RecordParts;
 import io.github.kafkatxn.processor.internal.core.History;
+import io.github.kafkatxn.processor.internal.core.Packing;
+import io.github.kafkatxn.processor.internal.shell.DeadLetter;
 import io.github.kafkatxn.processor.internal.shell.LogContext;
 import io.github.kafkatxn.processor.internal.transform.InlineResult;
 import io.github.kafkatxn.processor.internal.transform.InlineResult.Next;
@@ -23,7 +26,9 @@ import org.jspecify.annotations.Nullable;
  * Passes the records of a {@link RecordLoop} to their transforms, and sends all outputs of each, or its dead letter.
  *
  * <p>If a record cannot be finished in this transaction, it is suspected with its verdict. The records before it
- * commit. It then comes alone, and the verdict applies without another call of the transform.
+ * commit. It then comes alone, and the verdict applies without another call of the transform. With a listener, only a
+ * record that has failed first in its transaction has a verdict: the abort undoes the state that earlier records have
+ * made.
  */
 final class RecordCode implements LoopEngine.Code<byte[], byte[], RuntimeException> {
     private final LoopParts<byte[], byte[]> parts;
@@ -84,8 +89,9 @@ final class RecordCode implements LoopEngine.Code<byte[], byte[], RuntimeExcepti
     private @Nullable InlineResult finish(ConsumerRecord<byte[], byte[]> record, boolean isFirst) {
         InlineResult known = isFirst ? source.verdict() : null;
         boolean isNew = known == null || known.next() == Next.REPEAT;
-        InlineResult result =
-                isNew ? attempt(record, known == null ? History.NONE : known.history()) : Objects.requireNonNull(known);
+        InlineResult result = isNew
+                ? attempt(record, known == null ? History.NONE : known.history(), isFirst)
+                : Objects.requireNonNull(known);
         boolean mustAbort = isNew && hasSpoiltState(result);
         Next next = result.next();
         if (next == Next.SEND_OUTPUTS || (next == Next.SEND_LETTER && !mustAbort)) {
@@ -105,10 +111,10 @@ final class RecordCode implements LoopEngine.Code<byte[], byte[], RuntimeExcepti
         return hasListener && result.hasRun() && result.next() != Next.SEND_OUTPUTS;
     }
 
-    private InlineResult attempt(ConsumerRecord<byte[], byte[]> record, History history) {
+    private InlineResult attempt(ConsumerRecord<byte[], byte[]> record, History history, boolean isFirst) {
         InlineResult result;
         try {
-            result = worker.attempt(record, history);
+            result = worker.attempt(record, history, hasListener && !isFirst);
         } catch (Error e) {
             source.suspect(record, new Suspicion.Cause(e));
             throw e;
@@ -117,9 +123,10 @@ final class RecordCode implements LoopEngine.Code<byte[], byte[], RuntimeExcepti
         if (result.next() != Next.REPEAT || hasSpoiltState(result)) {
             return result;
         }
+        parts.wakeup.throwIfStopped();
         // The pause is short. If a wakeup could end it, a stop would blame the record sooner.
         new Wakeup().pause(result.delay());
-        return attempt(record, result.history());
+        return attempt(record, result.history(), isFirst);
     }
 
     private void send(
@@ -131,7 +138,10 @@ final class RecordCode implements LoopEngine.Code<byte[], byte[], RuntimeExcepti
             if (flushes.add(output)) {
                 sender.flush();
             }
-            sender.send(output);
+            sender.send(
+                    result.next() == Next.SEND_LETTER
+                            ? OwnedRecord.of(DeadLetter.packed(record.headers(), output, result.packing()))
+                            : output);
         }
         if (result.next() == Next.SEND_LETTER) {
             progress.letters.add(new TransactionProgress.Letter(
@@ -140,6 +150,17 @@ final class RecordCode implements LoopEngine.Code<byte[], byte[], RuntimeExcepti
         progress.records++;
         lastRecord = record;
         lastResult = result;
+    }
+
+    @Override
+    public Packing packing() {
+        InlineResult known = source.verdict();
+        return known == null ? Packing.ORDINARY : known.packing();
+    }
+
+    @Override
+    public void undelivered() {
+        worker.undelivered(Objects.requireNonNull(lastResult));
     }
 
     @Override
@@ -152,10 +173,10 @@ final class RecordCode implements LoopEngine.Code<byte[], byte[], RuntimeExcepti
     private TxnError failed(ConsumerRecord<byte[], byte[]> record, InlineResult result, boolean isFirst) {
         Throwable cause = result.cause();
         if (result.next() == Next.STOP && isFirst) {
-            return LoopErrors.ofRecord(record, LoopErrors.stop(Operation.TRANSFORM, cause, result.problem() + "."));
+            return LoopErrors.ofRecord(record, LoopErrors.stop(result.problem(), cause));
         }
         if (result.next() == Next.WAIT_WITH_ALL) {
-            source.holdAll(result.delay());
+            source.holdAll(new Suspicion.Cause(cause, result.delay(), null));
         }
         boolean isOutage = result.next() == Next.WAIT || result.next() == Next.WAIT_WITH_ALL;
         source.suspect(record, new Suspicion.Cause(cause, result.delay(), isOutage ? null : result));

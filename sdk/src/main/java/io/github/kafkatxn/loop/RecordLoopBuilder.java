@@ -10,7 +10,6 @@ import io.github.kafkatxn.processor.internal.settings.TopicTransform;
 import io.github.kafkatxn.processor.internal.transform.InlineWorker;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
-import io.github.kafkatxn.result.Operation;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -118,8 +117,8 @@ public final class RecordLoopBuilder {
 
     /**
      * Sets the listener for state in memory. A transform can change that state and then fail. So with a listener, each
-     * failure of a transform aborts the transaction. The loop then repeats the records before it, and writes its dead
-     * letter without another call of its transform.
+     * failure of a transform aborts the transaction. The loop then repeats the records before it, and runs its
+     * transform alone, on the committed state. Only a failure there causes a dead letter.
      *
      * @param listener hears of partitions and outcomes
      * @return this
@@ -157,15 +156,23 @@ public final class RecordLoopBuilder {
                 bytes.listener,
                 true);
         InlineWorker worker = new InlineWorker(
-                ofWorker, late -> parts.wakeup.stop(LoopErrors.stop(Operation.SEND, late, "correct the transform.")));
+                ofWorker,
+                parts.refusals,
+                parts.producer::partitionsFor,
+                reason -> parts.wakeup.stop(
+                        LoopErrors.stop(reason.message(), reason.cause().orElseThrow())));
         return new RecordLoop(
                 new LoopEngine<>(parts, source, bytes.maxRecords, worker::close),
                 new RecordCode(parts, source, worker, bytes.listener != null));
     }
 
-    /** The worker creates no client. It needs the properties for the serdes, and for the size limit of an output. */
+    /**
+     * The worker has no producer or consumer. It needs the properties for the serdes, and for the size limit of an
+     * output.
+     */
     private Settings workerSettings(LoopConsumerSettings input) {
         Options options = new Options(input.groupId(), false);
+        options.owner = "the loop";
         options.instance = bytes.settings.transactionalId();
         options.routes.putAll(routes);
         options.deadLetterTopic = deadLetterTopic;

@@ -7,6 +7,7 @@ import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.producer.Transaction;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +51,8 @@ final class ShareSource<K, V, P, Q> implements Source<K, V> {
     /** With renewed locks, a record that always fails would hold the member for ever. */
     private boolean renews;
 
-    private boolean isSearching;
+    /** The last suspected record of each partition, since the member has acquired its records. */
+    private final Map<TopicPartition, Suspicion> suspects = new HashMap<>();
 
     ShareSource(LoopParts<P, Q> parts, ShareMember member, Deserializer<K> keys, Deserializer<V> values) {
         this.parts = parts;
@@ -73,7 +75,7 @@ final class ShareSource<K, V, P, Q> implements Source<K, V> {
         keepRecords();
         lagQuestion.poll(LAG_INTERVAL).flatMap(Answer::value).ifPresent(this::publishStatus);
         if (member.acquired.isEmpty()) {
-            isSearching = false;
+            suspects.clear();
             member.acquire(timeout, parts.status.isPaused() ? 0 : Math.min(limit, room));
         }
         return copies(Math.min(limit, room));
@@ -88,7 +90,9 @@ final class ShareSource<K, V, P, Q> implements Source<K, V> {
                                 .map(SharePartitionOffsetInfo::startOffset)
                                 .orElse(-1L),
                         each.getValue().flatMap(SharePartitionOffsetInfo::lag).orElse(-1L),
-                        null))
+                        suspects.containsKey(each.getKey())
+                                ? LoopStatus.waitOf(suspects.get(each.getKey()), -1)
+                                : null))
                 .toList());
     }
 
@@ -151,7 +155,7 @@ final class ShareSource<K, V, P, Q> implements Source<K, V> {
 
     /** {@return the outputs for the records of the last poll} */
     ShareOutputs<P, Q> outputs() {
-        outputs = new ShareOutputs<>(parts.producer.sender(isSearching), List.copyOf(taken.values()));
+        outputs = new ShareOutputs<>(parts.producer.sender(isSearching()), List.copyOf(taken.values()));
         return outputs;
     }
 
@@ -175,7 +179,16 @@ final class ShareSource<K, V, P, Q> implements Source<K, V> {
     @Override
     public void suspect(Source.Scope records, Throwable failure) {
         room = Math.max(1, taken.size() / 2);
-        isSearching = true;
+        for (ConsumerRecord<?, ?> record : taken.keySet()) {
+            suspects.compute(
+                    new TopicPartition(record.topic(), record.partition()),
+                    (partition, before) -> Suspicion.ofSeveral(
+                            record.offset(),
+                            record.offset(),
+                            1,
+                            new Suspicion.Cause(failure),
+                            before == null ? System.nanoTime() : before.since()));
+        }
         isBlamed = !(failure instanceof TimeoutException) && !LoopErrors.isOutage(failure);
     }
 
@@ -186,7 +199,7 @@ final class ShareSource<K, V, P, Q> implements Source<K, V> {
 
     @Override
     public boolean isSearching() {
-        return isSearching;
+        return !suspects.isEmpty();
     }
 
     @Override

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -52,44 +53,47 @@ final class StateEvents {
     }
 
     void committed(Map<TopicPartition, OffsetAndMetadata> offsets) {
-        outcome(each -> each.onCommitted(offsets.entrySet().stream()
-                .collect(Collectors.toUnmodifiableMap(
-                        Map.Entry::getKey, offset -> offset.getValue().offset()))));
+        outcome(
+                "onCommitted",
+                each -> each.onCommitted(offsets.entrySet().stream()
+                        .collect(Collectors.toUnmodifiableMap(
+                                Map.Entry::getKey, offset -> offset.getValue().offset()))));
     }
 
     void aborted() {
-        outcome(LoopListener::onAborted);
+        outcome("onAborted", LoopListener::onAborted);
     }
 
     void unknown() {
-        outcome(LoopListener::onUnknown);
+        outcome("onUnknown", LoopListener::onUnknown);
     }
 
-    private void outcome(Consumer<LoopListener> event) {
+    private void outcome(String method, Consumer<LoopListener> event) {
         if (owesOutcome) {
             owesOutcome = false;
-            tell(event);
+            tell(method, event);
             deliver();
         }
     }
 
     private void deliver() {
         if (!owesOutcome) {
-            gone.forEach(partition -> tell(each -> each.onRevoked(partition)));
+            gone.forEach(partition -> tell("onRevoked for " + partition, each -> each.onRevoked(partition)));
             gone.clear();
-            arrived.forEach((partition, offset) -> tell(each -> each.onAssigned(partition, offset)));
+            arrived.forEach((partition, offset) ->
+                    tell("onAssigned for " + partition, each -> each.onAssigned(partition, offset)));
             arrived.clear();
         }
     }
 
-    private void tell(Consumer<LoopListener> event) {
+    private void tell(String method, Consumer<LoopListener> event) {
         try {
             if (listener != null) {
                 event.accept(listener);
             }
         } catch (Throwable e) {
             listener = null;
-            onFailure.accept(e);
+            onFailure.accept(new KafkaException("The LoopListener has failed in " + method + ": " + e, e));
         }
     }
 }

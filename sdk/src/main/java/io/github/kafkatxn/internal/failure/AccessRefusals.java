@@ -63,11 +63,6 @@ public final class AccessRefusals {
         return inTime && (isRefusedLogin(failure) || hasCommitted || firstRefusal - start.getAsLong() > QUIET_NANOS);
     }
 
-    /** Like {@link #tolerate}, for a failure that new credentials can end. */
-    public boolean tolerateLogin(long now) {
-        return start.isPresent() && note(now);
-    }
-
     /** {@return whether the refusals have not lasted too long} */
     private boolean note(long now) {
         if (lastRefusal.isEmpty() || now - lastRefusal.getAsLong() > QUIET_NANOS) {

@@ -1,6 +1,7 @@
-package io.github.kafkatxn.processor.internal.input;
+package io.github.kafkatxn.internal.topic;
 
-import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.wire.Deadline;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -11,13 +12,13 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** The ends of a lane's partitions, and the transactions of other producers that hide them. Thread-safe. */
+/** The ends of a member's partitions, and the transactions of other producers that hide them. Thread-safe. */
 public final class PartitionEnds {
     /**
-     * A transaction that has kept the lane from reading a partition.
+     * A transaction that has kept the member from reading a partition.
      *
      * @param offset its first offset in the partition
-     * @param since when the lane first found no record at this offset
+     * @param since when the member first found no record at this offset
      * @param transactionalId null if no broker has named it
      */
     public record ForeignTransaction(
@@ -28,10 +29,10 @@ public final class PartitionEnds {
     private final Map<TopicPartition, Long> ends = new ConcurrentHashMap<>();
     private final Map<TopicPartition, Stall> stalls = new ConcurrentHashMap<>();
     private final Map<TopicPartition, ForeignTransaction> transactions = new ConcurrentHashMap<>();
-    private final AdminQueries cluster;
+    private final ClusterAdmin admin;
 
-    public PartitionEnds(AdminQueries cluster) {
-        this.cluster = cluster;
+    public PartitionEnds(ClusterAdmin admin) {
+        this.admin = admin;
     }
 
     /** {@return the lag of this position; -1 if it is not known} */
@@ -40,24 +41,24 @@ public final class PartitionEnds {
         return end == null || position < 0 ? -1 : Math.max(0, end - position);
     }
 
-    /** {@return the open transaction that keeps the lane at this position} */
+    /** {@return the open transaction that keeps the member at this position} */
     public Optional<ForeignTransaction> transactionAt(TopicPartition partition, long position) {
         return Optional.ofNullable(transactions.get(partition)).filter(open -> open.offset == position);
     }
 
-    void put(TopicPartition partition, long end) {
+    public void put(TopicPartition partition, long end) {
         ends.put(partition, end);
     }
 
-    void retainAll(Set<TopicPartition> partitions) {
+    public void retainAll(Set<TopicPartition> partitions) {
         Stream.of(ends, stalls, transactions).forEach(map -> map.keySet().retainAll(partitions));
     }
 
     /**
-     * The lane has no record of these partitions in memory. If one had the same position at the last call although it
+     * The member has no record of these partitions in memory. If one had the same position at the last call although it
      * has a lag, asks its leader for open transactions. Does not wait for the response.
      */
-    void idleAt(Map<TopicPartition, Long> positions, long now) {
+    public void idleAt(Map<TopicPartition, Long> positions, long now) {
         Map<TopicPartition, Stall> unexplained = new HashMap<>();
         positions.forEach((partition, position) -> {
             Stall stall = stalls.get(partition);
@@ -76,9 +77,8 @@ public final class PartitionEnds {
     private void findTransactions(Map<TopicPartition, Stall> stalled) {
         Map<TopicPartition, Long> offsets = new HashMap<>();
         stalled.forEach((partition, stall) -> offsets.put(partition, stall.position));
-        cluster.admin()
-                .transactions()
-                .beginningAt(offsets, cluster.deadline())
+        admin.transactions()
+                .beginningAt(offsets, Deadline.in(ResetOffsets.CALL_TIMEOUT))
                 .futures()
                 .forEach((partition, answer) -> answer.thenAccept(found -> found.ifPresent(open -> transactions.put(
                         partition,

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal;
 
 import io.github.kafkatxn.internal.failure.AccessRefusals;
+import io.github.kafkatxn.internal.topic.PartitionEnds;
 import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
@@ -21,7 +22,6 @@ import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.processor.internal.input.ConsumerFactory;
 import io.github.kafkatxn.processor.internal.input.GroupInput;
 import io.github.kafkatxn.processor.internal.input.Input;
-import io.github.kafkatxn.processor.internal.input.PartitionEnds;
 import io.github.kafkatxn.processor.internal.input.ShareInput;
 import io.github.kafkatxn.processor.internal.ledger.LaneLedger;
 import io.github.kafkatxn.processor.internal.ledger.Ledgers;
@@ -134,7 +134,7 @@ public final class Lane {
         this.workers = new Workers(
                 context, shared.workers, shared.input, outputTopics, topicLimits, databasePartitions, batchLog);
         this.laneStop = new LaneStop(context, shared, workers);
-        this.ends = new PartitionEnds(common.cluster());
+        this.ends = new PartitionEnds(common.cluster().admin());
         this.running = new CountDownLatch(1 + settings.parallelism + PRODUCERS);
     }
 

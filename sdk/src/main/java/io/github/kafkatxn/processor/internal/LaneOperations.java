@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal;
 
+import io.github.kafkatxn.internal.topic.PartitionEnds;
 import io.github.kafkatxn.processor.DeadLetterResult;
 import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.processor.WaitReason;
@@ -7,7 +8,6 @@ import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.core.StatusView;
 import io.github.kafkatxn.processor.internal.core.failure.Fate;
-import io.github.kafkatxn.processor.internal.input.PartitionEnds;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
 import io.github.kafkatxn.processor.internal.transform.Workers;

@@ -18,11 +18,13 @@ import io.github.kafkatxn.loop.RecordLoop;
 import io.github.kafkatxn.loop.RecordLoopBuilder;
 import io.github.kafkatxn.loop.TransactionalLoop;
 import io.github.kafkatxn.metrics.TransactionMetrics;
+import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.Outputs;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.processor.WaitReason;
 import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.tracing.RecordHook;
@@ -56,6 +58,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -183,6 +186,80 @@ class RecordLoopTest extends LoopFixture {
     }
 
     @Test
+    void aLargeLetterIsCompressed() {
+        startWith(1, 1);
+        String large = "x".repeat(2 << 20);
+        Map<String, Object> config = Map.of(
+                "bootstrap.servers",
+                cluster.bootstrapServers(),
+                "compression.type",
+                "gzip",
+                "max.request.size",
+                4 << 20);
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            var unused = producer.send(new ProducerRecord<>("in", large));
+        }
+        produce(1, 2);
+
+        run(open(transfers().deadLetterTopic("dead")), () -> outputs().size() >= 2);
+
+        assertThat(valuesOf("dead")).extracting(String::length).containsExactly(large.length());
+    }
+
+    @Test
+    void aMissingDeadLetterTopicIsNamedAndHoldsOnlyThePartitionOfTheBadRecord() {
+        startWith(2, 6);
+        spoil("2", Flaw.REJECTED);
+        RecordLoop loop =
+                open(transfers(settings("t").property("max.block.ms", 1000)).deadLetterTopic("later"));
+
+        run(
+                loop,
+                () -> outputs().size() >= 4
+                        && errors.stream()
+                                .anyMatch(error -> error.message()
+                                        .matches(".*later does not exist. Create it.*offset 1 of in-0.*")));
+        cluster.createTopics("later:1");
+        run(loop, () -> outputs().size() >= 5);
+
+        assertThat(valuesOf("later")).containsExactly("2");
+    }
+
+    @Test
+    void theStatusNamesAnOutageOfAllRecordsForEachPartition() {
+        startWith(2, 4);
+        inTransform = value -> {
+            throw OutageException.forAllRecords("429", null, Duration.ofHours(1));
+        };
+        RecordLoop loop = open(transfers());
+
+        run(loop, () -> !errors.isEmpty());
+        loop.transact(POLL).orElseThrow();
+
+        assertThat(calls).hasSize(1);
+        assertThat(loop.status())
+                .extracting(each -> each.waiting().reason())
+                .containsExactly(WaitReason.OUTAGE, WaitReason.OUTAGE);
+    }
+
+    @Test
+    @Tag("exhaustive")
+    void theStatusNamesAnOpenTransactionOfTheInput() {
+        startWith(1, 0);
+        var upstream = closeAfterTest(TransactionalProducer.create(
+                settings("upstream").build(), StringSerializer::new, StringSerializer::new));
+        var unused =
+                upstream.init().orElseThrow().beginTransaction().orElseThrow().send(new ProducerRecord<>("in", "0"));
+        RecordLoop loop = open(transfers());
+
+        run(loop, () -> loop.status().stream().anyMatch(each -> each.waiting() != null));
+
+        assertThat(loop.status().get(0).waiting())
+                .extracting("reason", "transactionalId")
+                .containsExactly(WaitReason.OPEN_TRANSACTION, "upstream");
+    }
+
+    @Test
     void aFailureThatPassesBlamesNoRecord() {
         startWith(1, 1);
         AtomicInteger reads = new AtomicInteger();
@@ -249,7 +326,7 @@ class RecordLoopTest extends LoopFixture {
     }
 
     @Test
-    void withAListenerARejectionAbortsAndItsCodeDoesNotRunAgain() {
+    void withAListenerARejectionAbortsAndOnlyOneOnTheCommittedStateCausesALetter() {
         startWith(1, 3);
         spoil("1", Flaw.REJECTED);
         RecordLoop loop = open(transfers().deadLetterTopic("dead").listener(listener));
@@ -257,9 +334,17 @@ class RecordLoopTest extends LoopFixture {
         run(loop, () -> events.contains("committed [3]"));
         loop.close();
 
-        assertThat(calls).containsExactly("0", "1", "0", "2");
+        assertThat(calls).containsExactly("0", "1", "0", "1", "2");
+        assertThat(errors).isEmpty();
         assertThat(events)
-                .containsExactly("assigned 0", "aborted", "committed [1]", "committed [2]", "committed [3]", "revoked");
+                .containsExactly(
+                        "assigned 0",
+                        "aborted",
+                        "committed [1]",
+                        "aborted",
+                        "committed [2]",
+                        "committed [3]",
+                        "revoked");
     }
 
     @Test
@@ -297,7 +382,7 @@ class RecordLoopTest extends LoopFixture {
             }
         }));
 
-        assertThat(runUntilStop(loop)).contains("no state", "LoopListener");
+        assertThat(runUntilStop(loop)).contains("no state", "onAssigned for in-0");
         assertThat(calls).isEmpty();
     }
 

@@ -7,6 +7,7 @@ import io.github.kafkatxn.processor.internal.cluster.OutputTopics;
 import io.github.kafkatxn.processor.internal.core.Packing;
 import io.github.kafkatxn.processor.internal.core.ProducerView;
 import io.github.kafkatxn.processor.internal.core.Times;
+import io.github.kafkatxn.processor.internal.settings.ProducerSetup;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
@@ -313,14 +314,7 @@ public final class LaneProducer {
             settings.transactionTimeout(configured.transactionTimeout().multipliedBy(timeFactor()))
                     .callTimeout(Duration.ofMillis(callMillis));
         }
-        if (tuning.packing() != Packing.ORDINARY) {
-            // The producer compares its limits with the uncompressed size, and allocates only what the letter needs.
-            settings.property(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, Integer.MAX_VALUE)
-                    .property(ProducerConfig.BUFFER_MEMORY_CONFIG, Integer.MAX_VALUE)
-                    .property(ProducerConfig.COMPRESSION_TYPE_CONFIG, tuning.packing().compression)
-                    .property(ProducerConfig.COMPRESSION_GZIP_LEVEL_CONFIG, 9)
-                    .property(ProducerConfig.COMPRESSION_ZSTD_LEVEL_CONFIG, 12);
-        }
+        ProducerSetup.apply(tuning.packing(), settings);
         settings.listener(offsetRequests).listener(linger);
         throttleTime = null;
         return TransactionalProducer.create(settings.build(), ByteArraySerializer::new, ByteArraySerializer::new);

@@ -45,8 +45,7 @@ public enum Packing {
      * {@return the packing to try after this one, or null} A move to a retry topic needs all its headers. It has a next
      * place, so it does without the native library.
      */
-    @Nullable
-    Packing next(Fate fate) {
+    public @Nullable Packing next(Fate fate) {
         return Stream.of(values())
                 .filter(each ->
                         each.compareTo(this) > 0 && (fate instanceof Fate.DeadLetter || each.compareTo(PLAIN) <= 0))

@@ -5,6 +5,7 @@ import io.github.kafkatxn.internal.client.Polls;
 import io.github.kafkatxn.internal.failure.FencingCounter;
 import io.github.kafkatxn.internal.group.Fencing;
 import io.github.kafkatxn.internal.topic.FirstStarts;
+import io.github.kafkatxn.internal.topic.PartitionEnds;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;

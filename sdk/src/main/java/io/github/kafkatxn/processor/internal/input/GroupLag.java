@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.input;
 
 import io.github.kafkatxn.internal.failure.WarningLimiter;
+import io.github.kafkatxn.internal.topic.PartitionEnds;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
 import io.github.kafkatxn.processor.internal.core.InputView;

@@ -159,7 +159,8 @@ public record FailureRules(
         return cause instanceof OutageException own && own.retryAfter().isPresent();
     }
 
-    private static boolean isOwnOutage(Throwable cause) {
+    /** {@return whether an exception of this library reports an outage} */
+    public static boolean isOwnOutage(Throwable cause) {
         return cause instanceof OutageException
                 || cause instanceof MissingTopicException
                 || cause instanceof NoAnswerException;

@@ -4,6 +4,7 @@ import io.github.kafkatxn.internal.client.ClientVersion;
 import io.github.kafkatxn.internal.config.ConfigVariables;
 import io.github.kafkatxn.internal.config.Timeouts;
 import io.github.kafkatxn.internal.record.RecordData;
+import io.github.kafkatxn.processor.internal.core.Packing;
 import io.github.kafkatxn.producer.ProducerSettings;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -81,6 +82,18 @@ public final class ProducerSetup {
     public int batchSize(long bufferMemory, int partitions) {
         long fitting = Long.highestOneBit(bufferMemory / 2 / Math.max(1, partitions));
         return (int) Math.max(smallestBatch, Math.min(largestBatch, fitting));
+    }
+
+    /** Changes the settings of a producer for a large dead letter. */
+    public static void apply(Packing packing, ProducerSettings.Builder settings) {
+        if (packing != Packing.ORDINARY) {
+            // The producer compares its limits with the uncompressed size, and allocates only what the letter needs.
+            settings.property(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, Integer.MAX_VALUE)
+                    .property(ProducerConfig.BUFFER_MEMORY_CONFIG, Integer.MAX_VALUE)
+                    .property(ProducerConfig.COMPRESSION_TYPE_CONFIG, packing.compression)
+                    .property(ProducerConfig.COMPRESSION_GZIP_LEVEL_CONFIG, 9)
+                    .property(ProducerConfig.COMPRESSION_ZSTD_LEVEL_CONFIG, 12);
+        }
     }
 
     /** {@return the partitioner of a lane as the application has configured it, or null} */

@@ -42,6 +42,7 @@ public final class Settings {
     public final @Nullable String deadLetterStateTopic;
     public final @Nullable String replayTopic;
     public final String name;
+    public final String owner;
     public final int lanes;
     public final int parallelism;
     public final TransformOrder order;
@@ -104,6 +105,7 @@ public final class Settings {
         this.deadLetterStateTopic = options.deadLetterStateTopic;
         this.replayTopic = options.replayTopic;
         this.name = producer.transactionalId();
+        this.owner = options.owner;
         this.lanes = options.lanes;
         this.parallelism = options.parallelism;
         this.order = options.order;

@@ -17,6 +17,7 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.Headers;
 
 /**
  * Creates dead letters. They have the original key, value and headers, and additional headers with the origin of the
@@ -118,9 +119,17 @@ public final class DeadLetter {
         // The barest packing also undoes the hooks. With a database, outputs of compacted records can come first.
         List<ProducerRecord<byte[], byte[]>> outputs = record.result().outputs();
         boolean isOwn = letter.equals(outputs.get(outputs.size() - 1));
-        List<Header> kept = packing.headers == Packing.Headers.ORIGIN
-                ? LetterHeaders.withoutReason(letter.headers())
-                : LetterHeaders.withoutDeadLetters(isOwn ? record.original().headers() : letter.headers());
+        return packed(isOwn ? record.original().headers() : letter.headers(), letter, packing);
+    }
+
+    /** The same for the letter of an input with these headers. */
+    public static ProducerRecord<byte[], byte[]> packed(
+            Headers input, ProducerRecord<byte[], byte[]> letter, Packing packing) {
+        List<Header> kept = switch (packing.headers) {
+            case ALL -> List.of(letter.headers().toArray());
+            case ORIGIN -> LetterHeaders.withoutReason(letter.headers());
+            case NONE -> LetterHeaders.withoutDeadLetters(input);
+        };
         return new ProducerRecord<>(
                 letter.topic(), letter.partition(), letter.timestamp(), letter.key(), letter.value(), kept);
     }

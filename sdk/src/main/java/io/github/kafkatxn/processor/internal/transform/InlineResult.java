@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.transform;
 
 import io.github.kafkatxn.processor.internal.core.History;
+import io.github.kafkatxn.processor.internal.core.Packing;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -11,15 +12,17 @@ import org.jspecify.annotations.Nullable;
  * The end of an attempt on the thread of a loop.
  *
  * @param outputs those of the transform, or the dead letter; otherwise none
+ * @param packing how the loop sends them. Only a large letter has another one than {@link Packing#ORDINARY}
  * @param failure null if the record is transformed
  * @param hasRun whether the transform has begun, and so may have changed the state of the application
  * @param delay how long the record must wait before its next attempt
  * @param history for the next attempt
- * @param problem what a person must change, for {@link Next#STOP}
+ * @param problem what has happened, and what a person must change, for {@link Next#STOP}
  */
 public record InlineResult(
         Next next,
         List<ProducerRecord<byte[], byte[]>> outputs,
+        Packing packing,
         @Nullable Throwable failure,
         boolean hasRun,
         Duration delay,
@@ -29,7 +32,7 @@ public record InlineResult(
     public enum Next {
         SEND_OUTPUTS,
         SEND_LETTER,
-        /** A serde or a broker has refused it, and the loop tries again before it blames the record. */
+        /** The loop tries again before it blames the record. */
         REPEAT,
         /** Another system is unavailable. */
         WAIT,

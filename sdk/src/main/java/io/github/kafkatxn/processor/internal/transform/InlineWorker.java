@@ -1,9 +1,19 @@
 package io.github.kafkatxn.processor.internal.transform;
 
-import io.github.kafkatxn.internal.record.OwnedRecord;
+import io.github.kafkatxn.internal.failure.AccessRefusals;
+import io.github.kafkatxn.internal.failure.Causes;
+import io.github.kafkatxn.processor.StopReason;
+import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
+import io.github.kafkatxn.processor.internal.cluster.FailureBackoff;
+import io.github.kafkatxn.processor.internal.cluster.OutputTopics;
+import io.github.kafkatxn.processor.internal.cluster.TopicLimits;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.History;
+import io.github.kafkatxn.processor.internal.core.MissingTopicException;
+import io.github.kafkatxn.processor.internal.core.Packing;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
+import io.github.kafkatxn.processor.internal.core.failure.Fate;
+import io.github.kafkatxn.processor.internal.core.failure.NoAnswerException;
 import io.github.kafkatxn.processor.internal.core.failure.StopReasons;
 import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import io.github.kafkatxn.processor.internal.rules.FailureRules;
@@ -14,15 +24,19 @@ import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.LogContext;
 import io.github.kafkatxn.processor.internal.shell.StopSignal;
 import io.github.kafkatxn.processor.internal.transform.InlineResult.Next;
+import io.github.kafkatxn.result.TxnResult;
 import io.github.kafkatxn.tracing.internal.ContextHeaders;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +48,8 @@ public final class InlineWorker implements AutoCloseable {
     private final Map<TopicPartition, PartitionQueue> queues = new HashMap<>();
     private final LaneContext lane;
     private final TransformCaller caller;
+    private final AdminQueries cluster;
+    private final OutputChecks.OnCluster checks;
 
     /** These rules assume a dead-letter topic, so that their verdict shows whether the record is to blame. */
     private final FailureRules rules;
@@ -41,29 +57,53 @@ public final class InlineWorker implements AutoCloseable {
     private final FailureRules withoutRepeats;
     private @Nullable PartitionQueue lastQueue;
 
-    /** Any thread can call {@code onLateOutput}, with the exception that the late call throws. */
-    public InlineWorker(Settings settings, Consumer<Throwable> onLateOutput) {
+    /**
+     * Creates no client before a check needs one.
+     *
+     * @param metadata asks the producer for the partitions of a topic
+     * @param onStop any thread can call it, for example after a late output
+     */
+    public InlineWorker(
+            Settings settings,
+            AccessRefusals refusals,
+            Function<String, TxnResult<List<PartitionInfo>>> metadata,
+            Consumer<StopReason> onStop) {
         Clock clock = Clock.system();
         this.lane = new LaneContext(
                 settings,
                 0,
                 clock,
                 new StopSignal(settings.shutdownTimeout, clock),
-                (reason, phase) -> onLateOutput.accept(reason.cause().orElseThrow()));
+                (reason, phase) -> onStop.accept(reason));
         FailureRules configured = ApplicationRules.of(lane);
         this.rules = new FailureRules(configured.maxAttempts(), true, configured.outages());
         this.withoutRepeats = new FailureRules(1, true, configured.outages());
-        this.caller = new TransformCaller(lane, WorkerStatus.ofApplicationThread(clock), configured, OutputChecks.NONE);
+        this.cluster = new AdminQueries(settings, lane.stop);
+        WorkerStatus status = WorkerStatus.ofApplicationThread(clock);
+        OutputTopics topics = new OutputTopics(lane, cluster, new FailureBackoff(lane, refusals, () -> true), metadata);
+        this.checks = new OutputChecks.OnCluster(topics, new TopicLimits(lane, cluster), status);
+        this.caller = new TransformCaller(lane, status, configured, checks);
     }
 
-    /** Leaves the interrupt flag as it is. The MDC names the record until {@link LogContext#clear}. */
-    public InlineResult attempt(ConsumerRecord<byte[], byte[]> input, History history) {
+    /**
+     * Leaves the interrupt flag as it is. The MDC names the record until {@link LogContext#clear}.
+     *
+     * @param isTentative whether the transform may see state that an abort will undo. Its failure then blames nothing
+     */
+    public InlineResult attempt(ConsumerRecord<byte[], byte[]> input, History history, boolean isTentative) {
         BufferedRecord record = buffered(input);
         var attempt = caller.attempt(lane.settings.route(record), List.of(record), history, 0);
         Exception failure = attempt.failure();
         if (failure == null) {
             return new InlineResult(
-                    Next.SEND_OUTPUTS, attempt.result().outputs(), null, true, Duration.ZERO, history, "");
+                    Next.SEND_OUTPUTS,
+                    attempt.result().outputs(),
+                    Packing.ORDINARY,
+                    null,
+                    true,
+                    Duration.ZERO,
+                    history,
+                    "");
         }
         Throwable thrown = WrappedThrowable.unwrap(failure);
         boolean ofSerde = attempt.unreadable() || attempt.refusedOutput();
@@ -72,8 +112,11 @@ public final class InlineWorker implements AutoCloseable {
         boolean isUnknown = !ofSerde
                 && verdict instanceof Verdict.GiveUp giveUp
                 && giveUp.reason() == Verdict.GiveUp.Reason.ATTEMPTS;
-        return isUnknown || Thread.currentThread().isInterrupted()
-                ? failed.then(Next.THROW, Duration.ZERO)
+        if (isUnknown || Thread.currentThread().isInterrupted()) {
+            return failed.then(Next.THROW, Duration.ZERO);
+        }
+        return isTentative && failed.hasRun && verdict instanceof Verdict.GiveUp
+                ? failed.then(Next.REPEAT, Duration.ZERO)
                 : follow(verdict, failed, attempt.context());
     }
 
@@ -82,20 +125,37 @@ public final class InlineWorker implements AutoCloseable {
         BufferedRecord record = buffered(input);
         Verdict verdict = rules.judge(record, sent.history(), refusal, false);
         Failed failed = new Failed(record, refusal, false, sent.history().after(verdict));
-        return sent.next() == Next.SEND_LETTER
-                ? failed.stop("Make the topic " + lane.settings.deadLetterTopic
-                        + " accept the dead letter of this record; a large letter needs a higher max.request.size and max.message.bytes. The record has failed with "
-                        + StopReasons.withoutPeriod(sent.cause()))
-                : follow(verdict, failed, ContextHeaders.NONE);
+        if (sent.next() != Next.SEND_LETTER) {
+            sent.outputs().forEach(output -> checks.limits().rejectedByBroker(output.topic()));
+            return follow(verdict, failed, ContextHeaders.NONE);
+        }
+        Packing packing = sent.packing().next(new Fate.DeadLetter(0, sent.cause()));
+        return packing != null && refusal instanceof RecordTooLargeException
+                ? new Failed(record, sent.cause(), false, sent.history())
+                        .letter(sent.outputs().get(0), packing)
+                : failed.stop("A dead letter is refused: " + StopReasons.withoutPeriod(refusal) + ". Make the topic "
+                        + lane.settings.deadLetterTopic + " accept it. Its record has failed with " + sent.cause());
+    }
+
+    /** These outputs were not delivered. If a topic was deleted, later attempts fail without waiting for it. */
+    public void undelivered(InlineResult sent) {
+        checks.topics().forget();
+        sent.outputs().stream().map(ProducerRecord::topic).distinct().forEach(checks.topics()::refresh);
     }
 
     private record Failed(BufferedRecord record, Throwable thrown, boolean hasRun, History history) {
         InlineResult then(Next next, Duration delay) {
-            return new InlineResult(next, List.of(), thrown, hasRun, delay, history, "");
+            return new InlineResult(next, List.of(), Packing.ORDINARY, thrown, hasRun, delay, history, "");
+        }
+
+        InlineResult letter(ProducerRecord<byte[], byte[]> letter, Packing packing) {
+            return new InlineResult(
+                    Next.SEND_LETTER, List.of(letter), packing, thrown, hasRun, Duration.ZERO, history, "");
         }
 
         InlineResult stop(String problem) {
-            return new InlineResult(Next.STOP, List.of(), thrown, hasRun, Duration.ZERO, history, problem);
+            return new InlineResult(
+                    Next.STOP, List.of(), Packing.ORDINARY, thrown, hasRun, Duration.ZERO, history, problem);
         }
     }
 
@@ -113,21 +173,20 @@ public final class InlineWorker implements AutoCloseable {
             return failed.then(Next.THROW, Duration.ZERO);
         }
         if (lane.settings.deadLetterTopic == null) {
-            return failed.stop("Correct the transform or the serde, or set deadLetterTopic");
+            return failed.stop(StopReasons.withoutPeriod(Causes.withRoot(failed.thrown.toString(), failed.thrown))
+                    + ". Correct the transform or the serde, or set deadLetterTopic");
+        }
+        try {
+            var unused = checks.partition(lane.settings.deadLetterTopic, null, null, null, null, null);
+        } catch (MissingTopicException | NoAnswerException e) {
+            return new Failed(failed.record, e, failed.hasRun, failed.history).then(Next.WAIT, Duration.ZERO);
         }
         ProducerRecord<byte[], byte[]> letter = DeadLetter.create(
                         lane, failed.record, giveUp.failedAttempts(), giveUp.cause(), context, true)
                 .outputs()
                 .get(0);
 
-        return new InlineResult(
-                Next.SEND_LETTER,
-                List.of(OwnedRecord.of(letter)),
-                failed.thrown,
-                failed.hasRun,
-                Duration.ZERO,
-                failed.history,
-                "");
+        return failed.letter(letter, Packing.ORDINARY);
     }
 
     private BufferedRecord buffered(ConsumerRecord<byte[], byte[]> input) {
@@ -145,6 +204,8 @@ public final class InlineWorker implements AutoCloseable {
 
     @Override
     public void close() {
-        caller.close();
+        try (cluster) {
+            caller.close();
+        }
     }
 }

@@ -32,7 +32,7 @@ final class TransformCaller implements AutoCloseable {
      * @param result complete if there is no failure
      * @param failure why the attempt has failed, or null
      * @param unreadable whether a deserializer has caused the failure
-     * @param refusedOutput whether a serializer or the size limit has caused it
+     * @param refusedOutput whether a serializer or the check of an output has caused it
      * @param needed false if the lane has interrupted the attempt, because it stops or has lost the record
      * @param context the headers of the hooks for the dead letter, if this failure causes one
      */
@@ -63,8 +63,8 @@ final class TransformCaller implements AutoCloseable {
         this.checks = checks;
         Map<String, Object> consumer = lane.settings.deserializerProperties;
         Map<String, Object> producer = lane.settings.producer.properties();
-        this.inputSerdes = new TopicSerdes("the processor", consumer, producer);
-        this.outputSerdes = new TopicSerdes("the processor", producer, consumer);
+        this.inputSerdes = new TopicSerdes(lane.settings.owner, consumer, producer);
+        this.outputSerdes = new TopicSerdes(lane.settings.owner, producer, consumer);
     }
 
     /** Runs one attempt in the scope of the hooks. The MDC of this thread names the first record afterwards too. */
@@ -152,14 +152,16 @@ final class TransformCaller implements AutoCloseable {
             // omitted some outputs.
             thrown = new InterruptedException("the transform has returned with the interrupt flag set");
         }
+        boolean refusedOutput = thrown != null && outputs.hasRefused(thrown);
         if (thrown == null && end != Call.NOT_NEEDED && checks.needsCheck(last)) {
             thrown = status.awaitBroker(() -> violation(last, outputs));
+            refusedOutput = thrown != null;
         }
         return new Attempt(
                 new Result(outputs.records(), outputs.bytes(), Fate.PROCESSED),
                 thrown,
                 unreadable,
-                thrown != null && outputs.hasRefused(thrown),
+                refusedOutput,
                 end != Call.NOT_NEEDED,
                 ContextHeaders.NONE);
     }

@@ -1,0 +1,79 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.Answers;
+import io.github.kafkatxn.internal.topic.PartitionEnds;
+import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.processor.PartitionStatus;
+import io.github.kafkatxn.processor.PartitionStatus.Wait;
+import io.github.kafkatxn.processor.WaitReason;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the lag of the partitions of a consumer group, and what they wait for. Never waits for a broker. */
+final class GroupStatus {
+    private static final Duration LAG_INTERVAL = Duration.ofSeconds(2);
+
+    private final LoopParts<?, ?> parts;
+    private final Collection<? extends PartitionPosition<?, ?>> positions;
+    private final PartitionEnds ends;
+    private final RepeatedQuestion<Map<TopicPartition, Long>> question;
+
+    /** The positions are a view of the assigned partitions. */
+    GroupStatus(LoopParts<?, ?> parts, Collection<? extends PartitionPosition<?, ?>> positions) {
+        this.parts = parts;
+        this.positions = positions;
+        this.ends = new PartitionEnds(parts.admin);
+        this.question = new RepeatedQuestion<>(this::askForEnds);
+    }
+
+    /** With READ_COMMITTED, an open transaction on an input topic would hide all later records. */
+    private Answer<Map<TopicPartition, Long>> askForEnds(Deadline deadline) {
+        Set<TopicPartition> partitions =
+                positions.stream().map(position -> position.partition).collect(Collectors.toSet());
+        ends.retainAll(partitions);
+        ends.idleAt(
+                positions.stream()
+                        .filter(position -> !position.paused && position.waiting() == 0)
+                        .collect(Collectors.toMap(position -> position.partition, PartitionPosition::offset)),
+                System.nanoTime());
+        return parts.admin
+                .topics()
+                .offsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED, deadline)
+                .settled()
+                .map(Answers::values);
+    }
+
+    /** The argument is the outage for which all partitions wait, or null. */
+    void publish(@Nullable Suspicion ofAll) {
+        if (!positions.isEmpty()) {
+            question.poll(LAG_INTERVAL).flatMap(Answer::value).ifPresent(found -> found.forEach(ends::put));
+        }
+        parts.status.publish(positions.stream()
+                .map(each -> new PartitionStatus(
+                        each.partition, each.offset(), ends.lag(each.partition, each.offset()), waitOf(each, ofAll)))
+                .toList());
+    }
+
+    private @Nullable Wait waitOf(PartitionPosition<?, ?> position, @Nullable Suspicion ofAll) {
+        Suspicion suspicion = position.suspicion() != null ? position.suspicion() : ofAll;
+        if (suspicion != null) {
+            return LoopStatus.waitOf(suspicion, position.offset());
+        }
+        return ends.transactionAt(position.partition, position.offset())
+                .map(open -> new Wait(
+                        open.offset(),
+                        WaitReason.OPEN_TRANSACTION,
+                        LoopStatus.instantOf(open.since()),
+                        "",
+                        open.transactionalId()))
+                .orElse(null);
+    }
+}
