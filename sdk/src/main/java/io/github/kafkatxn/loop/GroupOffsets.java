@@ -12,6 +12,7 @@ import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
 import io.github.kafkatxn.producer.internal.StableOffsets;
 import io.github.kafkatxn.result.Operation;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -19,14 +20,21 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.InvalidOffsetException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
 /** Writes the offsets of a loop: with records, without records, and as the probe of a {@link CommitProof}. */
 final class GroupOffsets {
+    /** A member receives its new generation as soon as the leader of the group has polled. */
+    private static final Duration LONGEST_REBALANCE = Duration.ofSeconds(2);
+
     private final LoopParts<?, ?> parts;
     private final Positions<?, ?> positions;
     private final GroupMember<?, ?> member;
@@ -42,8 +50,37 @@ final class GroupOffsets {
     /** Sends the offsets of the records, and returns them as they were sent. */
     Map<TopicPartition, OffsetAndMetadata> addTo(Transaction<?, ?> transaction) {
         Map<TopicPartition, OffsetAndMetadata> offsets = marked(positions.offsets());
-        send(transaction, offsets);
+        transaction
+                .sendOffsetsToTransaction(offsets, new CurrentMember(), parts.topics.ids())
+                .orElseThrow();
+        compareTopicIds(transaction, offsets);
         return offsets;
+    }
+
+    /**
+     * A cooperative member has records during a rebalance. If it keeps their partitions, it can commit in the new
+     * generation.
+     */
+    private final class CurrentMember implements Supplier<Optional<ConsumerGroupMetadata>> {
+        private @Nullable Deadline end;
+
+        @Override
+        public Optional<ConsumerGroupMetadata> get() {
+            parts.producer.rebalance().ifPresent(this::follow);
+            return positions.lost().isEmpty() ? Optional.of(member.metadata()) : Optional.empty();
+        }
+
+        private void follow(KafkaException refusal) {
+            end = end == null ? Deadline.in(LONGEST_REBALANCE) : end;
+            if (end.hasPassed()) {
+                throw refusal;
+            }
+            try {
+                member.poll(Duration.ZERO, true);
+            } catch (InvalidOffsetException e) {
+                // The first poll after the transaction reports it again.
+            }
+        }
     }
 
     /** Commits the offsets without records that are due. */
@@ -136,6 +173,10 @@ final class GroupOffsets {
         transaction
                 .sendOffsetsToTransaction(offsets, member.metadata(), parts.topics.ids())
                 .orElseThrow();
+        compareTopicIds(transaction, offsets);
+    }
+
+    private void compareTopicIds(Transaction<?, ?> transaction, Map<TopicPartition, OffsetAndMetadata> offsets) {
         OffsetsPath path = transaction.offsetsPath().orElseThrow();
         if (path == OffsetsPath.TRANSACTION_VERSION_1 || path == OffsetsPath.UNKNOWN_CLIENT) {
             // KafkaProducer has sent them by name, so neither it nor the broker has compared the ids.

@@ -81,6 +81,10 @@ final class GroupSource<K, V> implements Source<K, V> {
         } catch (InvalidOffsetException e) {
             starts.invalid(e);
         } catch (KafkaException e) {
+            if (e instanceof RecordDeserializationException unreadable && LoopErrors.isOutage(e)) {
+                positions.suspectNext(unreadable.topicPartition(), new Suspicion.Cause(e), System.nanoTime());
+                throw new LoopFailure(LoopErrors.of(e));
+            }
             if (member.fallsBackAfter(e)) {
                 return List.of();
             }

@@ -156,7 +156,7 @@ public final class LoopBuilder<K, V> {
      * <p>After an abort, the loop repeats the records without another delivery while it holds their locks. <strong>The
      * broker drops a record after its last delivery</strong>, so handle a record that always fails in your code. After
      * a failure of the brokers or an outage of another system, the loop renews the locks. To do that in time, it limits
-     * the call timeout to a third of the lock duration.
+     * the call timeout to 60 % of the lock duration.
      *
      * @param groupId the id of the group
      * @param topics the input topics

@@ -83,7 +83,7 @@ final class LoopEngine<K, V> {
         this.wakeup = parts.wakeup;
         this.refusals = parts.refusals;
         this.source = source;
-        this.size = new TransactionSize(maxRecords);
+        this.size = new TransactionSize(maxRecords, parts.input.shareGroup());
         this.onClose = onClose;
         this.permanentFailures = new PermanentFailures(parts.input.groupId());
     }

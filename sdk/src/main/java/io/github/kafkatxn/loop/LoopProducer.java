@@ -24,8 +24,12 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.PartitionInfo;
+import org.apache.kafka.common.errors.IllegalGenerationException;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
+import org.apache.kafka.common.errors.StaleMemberEpochException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +54,7 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
     private long begunAt;
     private boolean commitSent;
     private @Nullable Node groupCoordinator;
+    private @Nullable KafkaException rebalance;
 
     /** Why the producer was discarded, until a new one works. */
     private @Nullable TxnError discardedBy;
@@ -164,6 +169,7 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
         begunAt = System.nanoTime();
         commitSent = false;
         groupCoordinator = null;
+        rebalance = null;
         return transaction;
     }
 
@@ -251,6 +257,20 @@ final class LoopProducer<K, V> implements TransactionListener, OffsetsListener {
             producer.close();
             producer = null;
         }
+    }
+
+    @Override
+    public void onRetry(String transactionalId, Operation operation, Throwable cause) {
+        if (cause instanceof IllegalGenerationException
+                || cause instanceof StaleMemberEpochException
+                || cause instanceof RebalanceInProgressException) {
+            rebalance = (KafkaException) cause;
+        }
+    }
+
+    /** {@return the error with which a rebalance has made the coordinator refuse the offsets of this transaction} */
+    Optional<KafkaException> rebalance() {
+        return Optional.ofNullable(rebalance);
     }
 
     @Override

@@ -245,6 +245,12 @@ final class Positions<K, V> {
         }
     }
 
+    /** The consumer cannot deserialize the next record of this partition for now. */
+    void suspectNext(TopicPartition partition, Suspicion.Cause cause, long now) {
+        PartitionPosition<K, V> position = Objects.requireNonNull(owned.get(partition));
+        position.suspect(position.offset(), position.offset(), 1, true, cause, now);
+    }
+
     /** The argument has the {@link #offsets} as they were sent. */
     void committed(Map<TopicPartition, OffsetAndMetadata> sent, long now) {
         endTransaction()

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.loop;
 
+import io.github.kafkatxn.internal.client.HeldBatches;
 import io.github.kafkatxn.internal.client.Polls;
 import io.github.kafkatxn.internal.failure.AccessRefusals;
 import io.github.kafkatxn.internal.wire.Deadline;
@@ -7,6 +8,7 @@ import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.share.ShareAcknowledgements;
 import io.github.kafkatxn.share.ShareGroupMetadata;
 import io.github.kafkatxn.share.TransactionalShareConsumer;
+import io.github.kafkatxn.share.internal.ShareConsumerAccess;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -15,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.KafkaException;
@@ -60,9 +63,10 @@ final class ShareMember {
         return locks.limit();
     }
 
-    /** The loop renews between its attempts. An attempt can wait for its outputs and for its abort. */
+    /** The loop renews before each long call. The rest of a lock is for the application's code. */
     private Duration callLimit() {
-        return Collections.max(List.of(SHORTEST_CALL, lockDuration().dividedBy(3)));
+        return Collections.max(
+                List.of(SHORTEST_CALL, lockDuration().multipliedBy(3).dividedBy(5)));
     }
 
     void replace() {
@@ -102,6 +106,20 @@ final class ShareMember {
         lockedAt(System.nanoTime());
     }
 
+    /** Acquires further records, if this version of kafka-clients can do that while it holds some. */
+    void acquireBeside(int limit) {
+        HeldBatches<byte[], byte[]> held = ShareConsumerAccess.heldBatches(consumer());
+        if (held == null || !held.canHide() || limit <= 0) {
+            return;
+        }
+        consumer().limitAcquisition(limit);
+        var arrived = call(() -> Polls.records(held.pollBeside(() -> consumer().poll(Wakeup.STEP))));
+        // A new delivery replaces the one whose lock was lost.
+        Set<String> positions = arrived.stream().map(LoopErrors::position).collect(Collectors.toSet());
+        acquired.removeIf(record -> positions.contains(LoopErrors.position(record)));
+        acquired.addAll(arrived);
+    }
+
     /** Renews the locks once a tenth of their time has passed, so that the next attempt has almost all of it. */
     void renewIfDue() {
         boolean isDue =
@@ -119,7 +137,7 @@ final class ShareMember {
         Set<ConsumerRecord<byte[], byte[]>> kept = new LinkedHashSet<>(call(() -> {
             consumer().limitAcquisition(0);
             acquired.forEach(record -> consumer().acknowledge(record, AcknowledgeType.RENEW));
-            consumer().commitSync(callLimit());
+            consumer().commitSync(locks.remaining());
             return Polls.records(consumer().poll(SHORTEST_CALL));
         }));
         mustReplace = false;

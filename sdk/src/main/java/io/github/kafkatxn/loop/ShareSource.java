@@ -5,6 +5,9 @@ import io.github.kafkatxn.internal.record.RecordData;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.producer.Transaction;
+import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnException;
+import io.github.kafkatxn.result.internal.ErrorBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -51,8 +54,13 @@ final class ShareSource<K, V, P, Q> implements Source<K, V> {
     /** With renewed locks, a record that always fails would hold the member for ever. */
     private boolean renews;
 
-    /** The last suspected record of each partition, since the member has acquired its records. */
-    private final Map<TopicPartition, Suspicion> suspects = new HashMap<>();
+    /** The acquired records that have failed without others. They come singly, and after the others. */
+    private final Map<ConsumerRecord<byte[], byte[]>, Suspicion> failedAlone = new HashMap<>();
+
+    /** After each failed attempt, the member may acquire records beside those that wait for another system. */
+    private boolean mayAcquire;
+
+    private boolean isSearching;
 
     ShareSource(LoopParts<P, Q> parts, ShareMember member, Deserializer<K> keys, Deserializer<V> values) {
         this.parts = parts;
@@ -73,15 +81,25 @@ final class ShareSource<K, V, P, Q> implements Source<K, V> {
     public List<ConsumerRecord<K, V>> poll(Duration timeout, int limit) {
         open();
         keepRecords();
-        lagQuestion.poll(LAG_INTERVAL).flatMap(Answer::value).ifPresent(this::publishStatus);
+        int wanted = parts.status.isPaused() ? 0 : Math.min(limit, room);
         if (member.acquired.isEmpty()) {
-            suspects.clear();
-            member.acquire(timeout, parts.status.isPaused() ? 0 : Math.min(limit, room));
+            isSearching = false;
+            member.acquire(timeout, wanted);
+        } else if (mayAcquire && failedAlone.keySet().containsAll(member.acquired)) {
+            mayAcquire = false;
+            member.acquireBeside(Math.min(wanted, parts.input.maxPollRecords() - member.acquired.size()));
         }
+        failedAlone.keySet().retainAll(member.acquired);
+        lagQuestion.poll(LAG_INTERVAL).flatMap(Answer::value).ifPresent(this::publishStatus);
         return copies(Math.min(limit, room));
     }
 
     private void publishStatus(Map<TopicPartition, Optional<SharePartitionOffsetInfo>> offsets) {
+        Map<TopicPartition, PartitionStatus.Wait> waits = new HashMap<>();
+        failedAlone.forEach((record, suspicion) -> waits.merge(
+                new TopicPartition(record.topic(), record.partition()),
+                LoopStatus.waitOf(suspicion, -1),
+                (one, other) -> one.offset() < other.offset() ? one : other));
         parts.status.publish(offsets.entrySet().stream()
                 .filter(each -> parts.input.topics().contains(each.getKey().topic()))
                 .map(each -> new PartitionStatus(
@@ -90,9 +108,7 @@ final class ShareSource<K, V, P, Q> implements Source<K, V> {
                                 .map(SharePartitionOffsetInfo::startOffset)
                                 .orElse(-1L),
                         each.getValue().flatMap(SharePartitionOffsetInfo::lag).orElse(-1L),
-                        suspects.containsKey(each.getKey())
-                                ? LoopStatus.waitOf(suspects.get(each.getKey()), -1)
-                                : null))
+                        waits.get(each.getKey())))
                 .toList());
     }
 
@@ -106,12 +122,17 @@ final class ShareSource<K, V, P, Q> implements Source<K, V> {
     /** An unreadable record fails the call only when the member has no other records, which would use up deliveries. */
     private List<ConsumerRecord<K, V>> copies(int limit) {
         SerializationException unreadable = null;
-        for (ConsumerRecord<byte[], byte[]> record : member.acquired) {
+        var others = member.acquired.stream()
+                .filter(record -> !failedAlone.containsKey(record))
+                .toList();
+        for (ConsumerRecord<byte[], byte[]> record :
+                others.isEmpty() ? member.acquired.stream().limit(1).toList() : others) {
             try {
                 taken.put(record, deserialize(record));
             } catch (RuntimeException e) {
                 unreadable = new SerializationException(
                         "cannot deserialize the record at " + LoopErrors.position(record), e);
+                hasFailedAlone(record, unreadable);
             }
             if (taken.size() == limit || (unreadable != null && LoopErrors.isOutage(unreadable))) {
                 break;
@@ -163,7 +184,17 @@ final class ShareSource<K, V, P, Q> implements Source<K, V> {
     public void addTo(Transaction<?, ?> transaction) {
         ShareOutputs<P, Q> decided = Objects.requireNonNull(outputs);
         // While an output fails, the acknowledgements stay out of the transaction, so that the member can renew.
-        transaction.flush().orElseThrow();
+        TxnError failure = transaction.flush().error().orElse(null);
+        if (failure != null && LoopErrors.isUndelivered(failure)) {
+            // The abort can take as long again.
+            member.renewIfDue();
+            failure = ErrorBuilder.withDetail(
+                    failure,
+                    "In a share group, no timeout of the loop exceeds 60 % of the group's share.record.lock.duration.ms.");
+        }
+        if (failure != null) {
+            throw new TxnException(failure);
+        }
         Map<ConsumerRecord<byte[], byte[]>, AcknowledgeType> types = new LinkedHashMap<>();
         taken.forEach((record, copy) -> types.put(record, decided.typeOf(copy)));
         member.acknowledge(transaction, types);
@@ -178,18 +209,28 @@ final class ShareSource<K, V, P, Q> implements Source<K, V> {
 
     @Override
     public void suspect(Source.Scope records, Throwable failure) {
-        room = Math.max(1, taken.size() / 2);
-        for (ConsumerRecord<?, ?> record : taken.keySet()) {
-            suspects.compute(
-                    new TopicPartition(record.topic(), record.partition()),
-                    (partition, before) -> Suspicion.ofSeveral(
-                            record.offset(),
-                            record.offset(),
-                            1,
-                            new Suspicion.Cause(failure),
-                            before == null ? System.nanoTime() : before.since()));
+        if (taken.size() == 1) {
+            hasFailedAlone(taken.keySet().iterator().next(), failure);
+        } else {
+            room = taken.size() / 2;
         }
+        isSearching = true;
         isBlamed = !(failure instanceof TimeoutException) && !LoopErrors.isOutage(failure);
+    }
+
+    private void hasFailedAlone(ConsumerRecord<byte[], byte[]> record, Throwable failure) {
+        failedAlone.put(
+                record,
+                Suspicion.ofOne(
+                        record.offset(), failedAlone.get(record), new Suspicion.Cause(failure), System.nanoTime()));
+        moveToEnd(record);
+    }
+
+    /** The other records come first, so that a bad record does not hold them up. A renewal may have dropped it. */
+    private void moveToEnd(ConsumerRecord<byte[], byte[]> record) {
+        if (member.acquired.remove(record)) {
+            member.acquired.add(record);
+        }
     }
 
     @Override
@@ -199,7 +240,7 @@ final class ShareSource<K, V, P, Q> implements Source<K, V> {
 
     @Override
     public boolean isSearching() {
-        return !suspects.isEmpty();
+        return isSearching;
     }
 
     @Override
@@ -210,10 +251,9 @@ final class ShareSource<K, V, P, Q> implements Source<K, V> {
             member.takeBack();
         }
         renews = !isBlamed;
+        mayAcquire = renews;
         isBlamed = false;
-        // The other records come first, so that a bad record does not hold them up.
-        member.acquired.removeAll(taken.keySet());
-        member.acquired.addAll(taken.keySet());
+        taken.keySet().forEach(this::moveToEnd);
         taken.clear();
     }
 

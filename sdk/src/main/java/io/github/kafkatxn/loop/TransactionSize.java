@@ -23,16 +23,17 @@ final class TransactionSize {
     /** How often each record has exceeded the time limit in a transaction of its own. */
     private final Map<String, Integer> slowAttempts = new HashMap<>();
 
-    private final WorkTime workTime = new WorkTime();
+    private final WorkTime workTime;
     private final int largest;
 
     /** The first transaction has no measurement, and takes a whole poll. */
     private int ofWork = Integer.MAX_VALUE;
 
-    /** Falls only if a transaction fails slowly, as under a quota. A slow commit takes as long with fewer records. */
+    /** Falls only if a transaction times out, as under a quota. A slow commit takes as long with fewer records. */
     private int ofBrokers = Integer.MAX_VALUE;
 
-    TransactionSize(int largest) {
+    TransactionSize(int largest, boolean shareGroup) {
+        this.workTime = new WorkTime(!shareGroup);
         this.largest = largest;
     }
 
@@ -47,7 +48,7 @@ final class TransactionSize {
     void committed(int records, Duration duration, Duration work, TimeLimit allowed) {
         ofWork = workTime.fitting(records, work, budget(allowed));
         long inHalfTheLimit = fitting(2L * records, duration, allowed);
-        ofBrokers = (int) Math.max(ofBrokers, Math.min(inHalfTheLimit, 2L * records));
+        ofBrokers = (int) Math.max(ofBrokers, Math.min(Math.max(records + 1L, inHalfTheLimit), 2L * records));
     }
 
     /**
@@ -60,18 +61,19 @@ final class TransactionSize {
     Optional<TxnError> failed(
             int records, String first, Duration duration, Duration work, TimeLimit allowed, TxnError error) {
         long fitting = fitting(records, duration, allowed);
-        if (fitting < records) {
+        boolean hasExpired = duration.compareTo(allowed.duration()) >= 0;
+        if (fitting < records && (hasExpired || error.cause() instanceof TimeoutException)) {
             ofBrokers = (int) fitting;
         }
         // After a timeout, the application's code may only have waited for the brokers.
-        boolean isTooSlow = records == 1
-                && duration.compareTo(allowed.duration()) >= 0
+        boolean ofCode = hasExpired
                 && work.compareTo(allowed.duration().dividedBy(2)) > 0
                 && !(error.cause() instanceof TimeoutException);
-        if (isTooSlow) {
-            ofWork = 1;
+        if (ofCode) {
+            workTime.overran();
+            ofWork = workTime.fitting(records, work, budget(allowed));
         }
-        if (!isTooSlow || slowAttempts.merge(first, 1, Integer::sum) < SLOW_ATTEMPTS) {
+        if (!ofCode || records > 1 || slowAttempts.merge(first, 1, Integer::sum) < SLOW_ATTEMPTS) {
             return Optional.empty();
         }
         String problem = "the record at " + first + " has exceeded " + allowed.setting() + "="

@@ -13,14 +13,38 @@ final class WorkTime {
     /** With a fixed cost, a transaction may need this many budgets. */
     private static final double MOST_BUDGETS = 3;
 
+    /** After records of uneven times were taken for a fixed cost, this many transactions assume none. */
+    private static final int CAREFUL_TRANSACTIONS = 200;
+
+    private final boolean mayOverrun;
+    private int careful;
+    private int lastSize = 1;
     private int comparedRecords;
     private double comparedTime;
     private double fixed;
+
+    /**
+     * The argument says whether a rare transaction may exceed its time limit. In a share group, that costs deliveries.
+     */
+    WorkTime(boolean mayOverrun) {
+        this.mayOverrun = mayOverrun;
+    }
+
+    /** The code has made a transaction too slow. */
+    void overran() {
+        careful = CAREFUL_TRANSACTIONS;
+        lastSize = 1;
+    }
 
     /** Takes note of a measurement, and returns the number of records for the next transaction. */
     int fitting(int records, Duration work, Duration budget) {
         double time = (double) Math.max(1, work.toNanos()) / Math.max(1, budget.toNanos());
         compare(records, time);
+        if (!mayOverrun || careful > 0) {
+            careful = Math.max(0, careful - 1);
+            lastSize = (int) Math.max(1, Math.min(records / time, Math.max(lastSize, 2.0 * records)));
+            return lastSize;
+        }
         // Quick transactions grow anyway, and their differences are mostly noise.
         double ofCall = time < 0.5 || time > MOST_BUDGETS ? 0 : fixed;
         double perRecord = Math.max(time - ofCall, time * LEAST_VARIABLE_PART) / records;

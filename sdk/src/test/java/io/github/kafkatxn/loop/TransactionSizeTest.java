@@ -9,6 +9,7 @@ import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.junit.jupiter.api.Test;
@@ -19,13 +20,33 @@ class TransactionSizeTest {
     private static final TimeLimit LIMIT = new TimeLimit("max.poll.interval.ms", ofSeconds(40));
     private static final TxnError REMOVED = LoopErrors.abortable(Action.ABORT_AND_REPLAY, new CommitFailedException());
 
-    private final TransactionSize size = new TransactionSize(Integer.MAX_VALUE);
+    private final TransactionSize size = new TransactionSize(Integer.MAX_VALUE, false);
 
     @Test
     void slowWorkGetsAQuarterOfTheLimitBeforeItFails() {
         committed(500, ofSeconds(20));
 
         assertThat(size.limit()).isEqualTo(250);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 0", "false, 10"})
+    void recordsOfUnevenTimesRarelyExceedTheLimit(boolean shareGroup, int mostOverruns) {
+        TransactionSize uneven = new TransactionSize(500, shareGroup);
+        SplittableRandom random = new SplittableRandom(1);
+        int overruns = 0;
+        for (int transaction = 0; transaction < 2000; transaction++) {
+            int records = transaction == 0 ? 1 : uneven.limit();
+            Duration work = ofMillis(random.longs(records, 6_000, 26_000).sum());
+            if (work.compareTo(LIMIT.duration()) < 0) {
+                uneven.committed(records, work, work, LIMIT);
+            } else {
+                overruns++;
+                uneven.failed(records, "a", work, work, LIMIT, REMOVED);
+            }
+        }
+
+        assertThat(overruns).as("seed 1").isLessThanOrEqualTo(mostOverruns);
     }
 
     @Test
@@ -75,12 +96,12 @@ class TransactionSizeTest {
         assertThat(size.limit()).isEqualTo(200);
 
         size.committed(200, ofSeconds(20), ofMillis(1), LIMIT);
-        assertThat(size.limit()).isEqualTo(200);
+        assertThat(size.limit()).isEqualTo(201);
     }
 
     @Test
-    void onlyASlowFailureLowersTheSize() {
-        assertThat(failed(500, "a", ofMillis(5), REMOVED)).isEmpty();
+    void onlyATimeoutLowersTheSize() {
+        assertThat(failed(500, "a", ofSeconds(11), REMOVED)).isEmpty();
         assertThat(size.limit()).isEqualTo(Integer.MAX_VALUE);
 
         assertThat(failed(500, "a", ofSeconds(500), REMOVED)).isEmpty();

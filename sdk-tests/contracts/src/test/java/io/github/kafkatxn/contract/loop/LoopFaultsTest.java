@@ -8,17 +8,23 @@ import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.producer.TransactionListener;
+import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
+import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.RangeAssignor;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.IllegalGenerationException;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Tag;
@@ -346,6 +352,47 @@ class LoopFaultsTest extends LoopFixture {
         copy(loop, 200, 201);
 
         assertThat(outputs()).isEqualTo(values(0, 201));
+    }
+
+    @Test
+    void aTransactionCommitsInTheNextGenerationIfItsPartitionStays() {
+        start();
+        AtomicInteger commitsAfterRefusal = new AtomicInteger();
+        var loop = consume(builder(settings("t").listener(new TransactionListener() {
+                    private boolean refused;
+
+                    @Override
+                    public void onRetry(String id, Operation operation, Throwable cause) {
+                        refused |= cause instanceof IllegalGenerationException;
+                    }
+
+                    @Override
+                    public void onEnd(
+                            String id,
+                            TransactionListener.Outcome outcome,
+                            TransactionStats stats,
+                            Optional<TxnError> error) {
+                        commitsAfterRefusal.addAndGet(refused && error.isEmpty() ? 1 : 0);
+                        refused = false;
+                    }
+                }))
+                .consumerProperty("heartbeat.interval.ms", 50));
+        AtomicInteger sent = new AtomicInteger();
+
+        // The loop waits only a short time for the rebalance, so this can need several attempts.
+        repeatUntil(
+                () -> {
+                    produce(sent.get(), sent.incrementAndGet());
+                    step(loop, (records, outputs) -> {
+                        COPY.process(records, outputs);
+                        cluster.faults().on(ApiKey.TXN_OFFSET_COMMIT).once().answerWith(Errors.ILLEGAL_GENERATION);
+                        cluster.faults().on(ApiKey.HEARTBEAT).once().answerWith(Errors.REBALANCE_IN_PROGRESS);
+                    });
+                },
+                () -> commitsAfterRefusal.get() > 0);
+
+        copy(loop, sent.get(), sent.incrementAndGet());
+        assertThat(outputs()).isEqualTo(values(0, sent.get()));
     }
 
     private void commitOffset(long offset) {

@@ -205,6 +205,28 @@ class LoopUsageTest extends LoopFixture {
     }
 
     @Test
+    void aRecordWhoseSchemaIsUnavailableHoldsOnlyItsPartition() {
+        start(ClusterSettings.builder(), "in:1", "other:1", "out:1");
+        cluster.produce("other", "k", "unknown schema");
+        Deserializer<String> values = (topic, bytes) -> {
+            if (topic.equals("other")) {
+                throw new SerializationException(new ConnectException("registry"));
+            }
+            return new StringDeserializer().deserialize(topic, bytes);
+        };
+        var loop = closeAfterTest(
+                builder(settings("t")).consume("g", List.of("in", "other"), StringDeserializer::new, () -> values));
+        runUntil(loop, COPY, () -> !errors.isEmpty());
+
+        copy(loop, 0, 5);
+
+        assertThat(outputs()).isEqualTo(values(0, 5));
+        assertThat(errors)
+                .allMatch(error ->
+                        error.action() == Action.RETRY_CALL && !error.message().contains("seek"));
+    }
+
+    @Test
     void workThatOutlastsTheTransactionTimeoutGetsFewerRecords() {
         start();
         produce(0, 8);

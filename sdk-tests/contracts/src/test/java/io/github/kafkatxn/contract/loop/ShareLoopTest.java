@@ -196,6 +196,25 @@ class ShareLoopTest extends LoopFixture {
     }
 
     @Test
+    void aJobThatWaitsForAnotherSystemDoesNotHoldTheOthers() {
+        startWithJobs();
+        var loop = shareLoop();
+
+        eventually("the other jobs").ignoreException(OutageException.class).until(() -> {
+            step(loop, (jobs, outputs) -> {
+                work.process(jobs, outputs);
+                if (jobs.stream().anyMatch(job -> job.offset() == 0)) {
+                    throw new OutageException("the host of this tenant is away");
+                }
+            });
+            return outputs().size() >= JOBS - 1;
+        });
+
+        assertEachJobOnce(loop);
+        assertThat(deliveries).containsOnly((short) 1);
+    }
+
+    @Test
     void aRefusedOutputStopsTheLoopAndNamesItsJob() {
         startWithJobs();
 
