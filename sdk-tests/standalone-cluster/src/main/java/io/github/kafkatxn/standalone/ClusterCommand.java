@@ -5,6 +5,7 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,12 @@ public final class ClusterCommand implements Callable<Integer> {
             fallbackValue = "true",
             description = "creates a missing topic when a client writes to it; this is the default")
     private boolean autoCreate;
+
+    @Option(
+            names = "--property",
+            paramLabel = "NAME=VALUE",
+            description = "sets a broker property, such as num.partitions=4; can be used several times")
+    private Map<String, String> properties = Map.of();
 
     @Option(
             names = "--host",
@@ -134,6 +141,7 @@ public final class ClusterCommand implements Callable<Integer> {
                 .host(host)
                 .advertisedHost(advertised)
                 .nodeProperty("auto.create.topics.enable", autoCreate);
+        properties.forEach(settings::nodeProperty);
         if (data != null) {
             settings.data(data);
         }

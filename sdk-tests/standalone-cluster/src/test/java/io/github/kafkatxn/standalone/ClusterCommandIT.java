@@ -40,6 +40,10 @@ class ClusterCommandIT {
                 "orders:4",
                 "--topic",
                 "payments",
+                "--property",
+                "num.partitions=3",
+                "--property",
+                "group.min.session.timeout.ms=6000",
                 "--share-group",
                 "workers");
         try (BufferedReader output = command.inputReader(StandardCharsets.UTF_8)) {
@@ -53,7 +57,7 @@ class ClusterCommandIT {
                                 orders -> assertThat(orders.partitions()).hasSize(4))
                         .hasEntrySatisfying(
                                 "payments",
-                                payments -> assertThat(payments.partitions()).hasSize(1));
+                                payments -> assertThat(payments.partitions()).hasSize(3));
                 var workers = new ConfigResource(ConfigResource.Type.GROUP, "workers");
                 assertThat(admin.describeConfigs(List.of(workers)).all().get())
                         .hasEntrySatisfying(
@@ -101,6 +105,7 @@ class ClusterCommandIT {
                     --topic=a:b              | topic "a:b": use NAME or NAME:PARTITIONS with 1 to 9999 partitions
                     --ui=70000               | port of the web page is 70000: it must be from 0 to 65535
                     --data=pom.xml           | cannot create the data folder pom.xml: a file has this name
+                    --property=num.partitions=0 | num.partitions is 0: it must be from 1 to 9999
                     --ports=1                | Unknown option: '--ports=1'
                     """)
     void mistakesLeadToOneSentence(String options, String message) throws Exception {

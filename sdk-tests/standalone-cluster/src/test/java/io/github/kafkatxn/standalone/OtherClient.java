@@ -15,6 +15,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
@@ -76,6 +77,16 @@ class OtherClient {
         assertEquals(
                 types,
                 kafka.records("payments").stream().map(TopicRecord::value).toList());
+    }
+
+    @Test
+    void theSerdesOfTheClientWriteAndReadRecords(ReferenceCluster kafka) {
+        kafka.createTopics("amounts");
+        var longs = Serdes.Long();
+        kafka.produce("amounts", null, longs.serializer().serialize("amounts", 150L), Map.of());
+        var amounts = kafka.records("amounts", longs.deserializer()::deserialize, longs.deserializer()::deserialize);
+
+        assertEquals(150L, amounts.get(0).value());
     }
 
     @Test
