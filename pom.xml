@@ -575,6 +575,7 @@
         <module>sdk/cli</module>
         <module>sdk-tests/deprecated</module>
         <module>examples/bank</module>
+        <module>examples/check</module>
         <module>examples/spring-boot</module>
         <module>sdk-tests/api</module>
       </modules>

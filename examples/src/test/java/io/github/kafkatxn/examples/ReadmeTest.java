@@ -30,7 +30,7 @@ class ReadmeTest {
     private static final Pattern CODE = Pattern.compile("(ReadmeCode|MigrationCode|InDoubtCommitTest|Transfers"
             + "|LoopApp|ListApp|TransferService|TransfersTest|Numbering|SingleCallsApp|ShareApp|ProcessorApp|LoopAppTest"
             + "|Bank|LocalKafka|OrderController|PaymentsApplication|SerdesContract|DatabaseTest"
-            + "|AgentApplication|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest"
+            + "|AgentApplication|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|Payments|PaymentsCheckTest"
             + "|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
 
     private static final StringBuilder COMPILED = new StringBuilder();

@@ -1,0 +1,87 @@
+package io.github.kafkatxn.check;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs an application twice without a fault, and then with each fault at each of its transactional requests. All runs
+ * must commit the same outputs. Not thread-safe.
+ */
+public final class ExactlyOnceCheck {
+    /** A run mostly waits. */
+    private static final int PARALLEL_RUNS = 8;
+
+    private final String group;
+    private final List<String> outputTopics;
+    private final List<Workload.Input> inputs = new ArrayList<>();
+    private BiFunction<String, byte[], String> describeValue = (topic, value) -> Workload.describe(value);
+    private Pattern only = Pattern.compile(System.getProperty("check.only", ".*"));
+    private Consumer<String> progress = System.out::println;
+
+    /** Takes the consumer group of the application, and all topics that it writes. */
+    public ExactlyOnceCheck(String group, String... outputTopics) {
+        this.group = group;
+        this.outputTopics = List.of(outputTopics);
+    }
+
+    /** Adds an input. The check needs at least three, and their keys spread them over two partitions. */
+    public ExactlyOnceCheck input(String topic, String key, String value) {
+        return input(topic, key.getBytes(StandardCharsets.UTF_8), value.getBytes(StandardCharsets.UTF_8), Map.of());
+    }
+
+    /** Adds an input of any format. */
+    public ExactlyOnceCheck input(
+            String topic, byte @Nullable [] key, byte @Nullable [] value, Map<String, byte[]> headers) {
+        inputs.add(new Workload.Input(topic, key, value, headers));
+        return this;
+    }
+
+    /** Compares a text instead of the bytes of each output. Several threads call the function with topic and value. */
+    public ExactlyOnceCheck compareValuesBy(BiFunction<String, byte[], String> text) {
+        describeValue = text;
+        return this;
+    }
+
+    /**
+     * Tries only the faults whose whole name matches. The default is the system property {@code check.only}, or all.
+     */
+    public ExactlyOnceCheck only(String regex) {
+        only = Pattern.compile(regex);
+        return this;
+    }
+
+    /** Sets the receiver of one line for each run. The default prints it. */
+    public ExactlyOnceCheck progress(Consumer<String> lines) {
+        progress = lines;
+        return this;
+    }
+
+    /** Blocks until the first counterexample, or until all runs have passed. */
+    public Verdict run(Application application) throws InterruptedException {
+        if (inputs.size() < Workload.STAGES) {
+            throw new IllegalStateException(
+                    "The check needs at least " + Workload.STAGES + " inputs, but has " + inputs.size());
+        }
+        Workload workload = new Workload(group, List.copyOf(inputs), outputTopics, describeValue);
+        var pool =
+                new ThreadPoolExecutor(PARALLEL_RUNS, PARALLEL_RUNS, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
+        try {
+            return new Search(scenario -> pool.submit(() -> Run.play(application, workload, scenario)), only, progress)
+                    .verdict();
+        } finally {
+            // The started runs end by themselves, so that they leave no client behind.
+            pool.getQueue().clear();
+            pool.shutdown();
+            pool.awaitTermination(1, TimeUnit.HOURS);
+        }
+    }
+}

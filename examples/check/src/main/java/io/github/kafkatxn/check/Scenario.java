@@ -1,0 +1,70 @@
+package io.github.kafkatxn.check;
+
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.LoggedRequest;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The fault of one run.
+ *
+ * @param request where the fault happens; null if it needs no request
+ */
+record Scenario(Kind kind, @Nullable Request request) {
+    static final Scenario CLEAN = new Scenario(Kind.CLEAN, null);
+
+    /** The requests that get faults, each with an error that a broker can return for it. */
+    private static final Map<ApiKey, Errors> ERRORS = Map.of(
+            ApiKey.INIT_PRODUCER_ID, Errors.COORDINATOR_NOT_AVAILABLE,
+            ApiKey.ADD_PARTITIONS_TO_TXN, Errors.CONCURRENT_TRANSACTIONS,
+            ApiKey.PRODUCE, Errors.TRANSACTION_ABORTABLE,
+            ApiKey.ADD_OFFSETS_TO_TXN, Errors.CONCURRENT_TRANSACTIONS,
+            ApiKey.TXN_OFFSET_COMMIT, Errors.ILLEGAL_GENERATION,
+            ApiKey.OFFSET_COMMIT, Errors.REBALANCE_IN_PROGRESS,
+            ApiKey.END_TXN, Errors.NOT_COORDINATOR);
+
+    enum Kind {
+        CLEAN,
+        ABORTED_INPUT,
+        ERROR,
+        LOST_RESPONSE,
+        CRASH_BEFORE,
+        CRASH_AFTER,
+        LATE_RESPONSE,
+        ZOMBIE,
+        REBALANCE
+    }
+
+    /** A request by its number among those with the same API key in a stage. */
+    record Request(int stage, ApiKey api, int number) {
+        Errors error() {
+            return Objects.requireNonNull(ERRORS.get(api));
+        }
+    }
+
+    /** {@return each fault at each request, the quick ones first} */
+    static List<Scenario> all(Collection<Request> requests) {
+        List<Scenario> all = new ArrayList<>(List.of(new Scenario(Kind.ABORTED_INPUT, null)));
+        for (Kind kind : EnumSet.range(Kind.ERROR, Kind.REBALANCE)) {
+            requests.forEach(request -> all.add(new Scenario(kind, request)));
+        }
+        return all;
+    }
+
+    static Optional<ApiKey> transactionalKey(LoggedRequest request) {
+        return ERRORS.keySet().stream().filter(request::is).findAny();
+    }
+
+    String name() {
+        return request == null
+                ? kind.name()
+                : kind + ":stage" + request.stage() + ":" + request.api() + ":" + request.number();
+    }
+}

@@ -1,0 +1,25 @@
+package io.github.kafkatxn.check;
+
+import java.util.List;
+
+/**
+ * The result of a check.
+ *
+ * @param explanation the counterexample, or why the check cannot decide
+ * @param faults the number of runs with a planned fault, up to the first one that did not pass
+ * @param missed the names of the runs whose fault never happened, because the application did not send the request
+ */
+public record Verdict(Kind kind, String explanation, int faults, List<String> missed) {
+    /** Only {@code PASSED} should pass a test. */
+    public enum Kind {
+        PASSED,
+        NOT_EXACTLY_ONCE,
+        UNDECIDED
+    }
+
+    @Override
+    public String toString() {
+        return kind + ": " + explanation + "\nFaults tried: " + faults + ". Never happened: " + missed.size()
+                + (missed.isEmpty() ? "." : " " + missed + ".");
+    }
+}

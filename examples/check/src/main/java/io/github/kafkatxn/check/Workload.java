@@ -1,0 +1,75 @@
+package io.github.kafkatxn.check;
+
+import io.github.kafkatxn.cluster.ClusterState;
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The topics and inputs of each run. The inputs arrive in three stages: a backlog before the start, a single record,
+ * and the rest. The last stage has no fault, and shows the damage of an earlier one.
+ */
+record Workload(
+        String group, List<Input> inputs, List<String> outputTopics, BiFunction<String, byte[], String> describeValue) {
+    static final int STAGES = 3;
+
+    @SuppressWarnings("ArrayRecordComponent") // Inputs are never compared.
+    record Input(String topic, byte @Nullable [] key, byte @Nullable [] value, Map<String, byte[]> headers) {}
+
+    /** Stages count from 1. */
+    List<Input> stage(int stage) {
+        int[] ends = {0, inputs.size() / 2, inputs.size() / 2 + 1, inputs.size()};
+        return inputs.subList(ends[stage - 1], ends[stage]);
+    }
+
+    void createTopics(ReferenceCluster kafka) {
+        inputTopics().forEach(topic -> kafka.createTopics(topic + ":2")); // One partition for each instance.
+        outputTopics.forEach(kafka::createTopics);
+    }
+
+    /** {@return the number of inputs after the committed offsets} */
+    long lag(ClusterState state) {
+        var offsets = state.offsets(group);
+        return inputTopics()
+                .flatMap(topic -> state.partitions(topic).stream())
+                .mapToLong(partition -> {
+                    ClusterState.Offset committed = offsets.get(partition);
+                    return state.countRecords(partition, committed == null ? 0 : committed.offset());
+                })
+                .sum();
+    }
+
+    /** An open transaction would hide the outputs behind it. */
+    boolean hasOpenOutputs(ClusterState state) {
+        return outputTopics.stream()
+                .flatMap(topic -> state.partitions(topic).stream())
+                .anyMatch(partition -> state.lastStableOffset(partition) < state.endOffset(partition));
+    }
+
+    /** {@return the committed outputs, sorted} */
+    List<String> outputs(ReferenceCluster kafka) {
+        return outputTopics.stream()
+                .flatMap(topic -> kafka.records(topic, (unused, key) -> describe(key), describeValue).stream()
+                        .map(output -> output.key() + " = " + output.value() + " in " + topic))
+                .sorted()
+                .toList();
+    }
+
+    /** {@return quoted text, or hexadecimal digits} Different bytes never look equal. */
+    static String describe(byte[] bytes) {
+        String text = new String(bytes, StandardCharsets.UTF_8);
+        boolean readable = Arrays.equals(bytes, text.getBytes(StandardCharsets.UTF_8))
+                && text.chars().noneMatch(Character::isISOControl);
+        return readable ? "\"" + text + "\"" : "0x" + HexFormat.of().formatHex(bytes);
+    }
+
+    private Stream<String> inputTopics() {
+        return inputs.stream().map(Input::topic).distinct();
+    }
+}
