@@ -45,6 +45,11 @@
     </dependency>
     <dependency>
       <groupId>io.github.kafkatxn</groupId>
+      <artifactId>kafka-txn-example-check</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.github.kafkatxn</groupId>
       <artifactId>kafka-txn-apache-kafka</artifactId>
     </dependency>
     <dependency>

@@ -28,6 +28,10 @@ final class Bench {
             share      compares ShareProcessor with plain share clients, on Apache Kafka and the reference cluster, 9 minutes
             faults     the longest wait of a record during a crash, a deployment and the restart of a broker, beside
                        Kafka Streams, 14 minutes
+            check      tries each fault of examples/check on plain, spring, spring-waiting, streams, loop and processor,
+                       6 minutes. These two show failures on Apache Kafka; none of the three has rounds:
+            late-commit      a commit has no response for 65 s, 6 minutes
+            aborted-offsets  a transaction follows an abort, 1 minute; -Dbench.jvm=-Dbench.client=JAR replaces kafka-clients
             pool       compares TransactionPool with one shared producer, for 64 threads, 1 minute
             jdbc       compares JdbcTransform with the same updates of PostgreSQL without Kafka, 2 minutes
             send       compares Transaction.send with KafkaProducer.send
@@ -45,6 +49,9 @@ final class Bench {
             "shapes",
             "share",
             "faults",
+            "check",
+            "late-commit",
+            "aborted-offsets",
             "pool",
             "jdbc",
             "send",
@@ -84,6 +91,7 @@ final class Bench {
                 }
             }
         }
+        System.exit(0); // A candidate can leave threads behind after a fault.
     }
 
     /** Runs a benchmark that starts its own cluster, if it needs one. */
@@ -91,6 +99,9 @@ final class Bench {
         switch (benchmark) {
             case "share" -> new ShareBenchmark(rounds).run();
             case "faults" -> FaultsBenchmark.run(rounds);
+            case "check" -> CheckBenchmark.run();
+            case "late-commit" -> LateCommitBenchmark.run();
+            case "aborted-offsets" -> AbortedOffsetsBenchmark.run();
             case "pool" -> new PoolBenchmark(rounds).run();
             case "jdbc" -> JdbcBenchmark.run(rounds);
             case "send" -> new SendBenchmark(rounds * 5).run();
