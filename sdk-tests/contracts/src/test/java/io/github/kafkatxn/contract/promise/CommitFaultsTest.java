@@ -10,6 +10,7 @@ import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
 import java.time.Duration;
 import java.util.stream.Stream;
+import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Tag;
@@ -61,10 +62,17 @@ class CommitFaultsTest extends PromiseFixture {
         first.close();
         feed(topics, 0, 5);
         ProcessorEvents events = new ProcessorEvents();
-        FaultRule lost = cluster().faults().on(ApiKey.END_TXN).everyTime().dropBeforeHandling();
+        // A loop finds the outcome only after it has aborted its probe.
+        FaultRule lost = cluster()
+                .faults()
+                .on(ApiKey.END_TXN)
+                .where(EndTxnRequestData.class, end -> end.committed() || kind == ApplicationKind.PROCESSOR)
+                .everyTime()
+                .dropBeforeHandling();
 
         start(settings(kind, topics, Protocol.CONSUMER, events)
                 .producerProperty("transaction.timeout.ms", 2_000)
+                .loopCallTimeout(Duration.ofSeconds(2))
                 .on(topics.input(), topics.copy()));
         eventually("the outcome").until(() -> !events.settlements().isEmpty());
         lost.remove();

@@ -54,6 +54,7 @@ final class LoopApplication implements Application {
                 .transactionalId(
                         Setup.transactionalId(setup.group, setup.instance.orElse(KafkaFixture.unique("loop"))));
         setup.listeners.forEach(settings::listener);
+        setup.loopCallTimeout.ifPresent(settings::callTimeout);
         return settings.build();
     }
 

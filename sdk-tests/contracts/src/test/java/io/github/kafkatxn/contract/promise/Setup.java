@@ -28,6 +28,7 @@ final class Setup {
     final List<UnaryOperator<ProcessorBuilder<ExactlyOnceProcessor>>> processorOptions = new ArrayList<>();
     Optional<String> instance = Optional.empty();
     Optional<String> deadLetterTopic = Optional.empty();
+    Optional<Duration> loopCallTimeout = Optional.empty();
     Duration shutdownTimeout = Duration.ofSeconds(8);
 
     private final ApplicationKind kind;
@@ -77,6 +78,11 @@ final class Setup {
 
     Setup shutdownTimeout(Duration timeout) {
         shutdownTimeout = timeout;
+        return this;
+    }
+
+    Setup loopCallTimeout(Duration timeout) {
+        loopCallTimeout = Optional.of(timeout);
         return this;
     }
 
