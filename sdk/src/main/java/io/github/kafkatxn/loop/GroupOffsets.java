@@ -37,10 +37,10 @@ final class GroupOffsets {
 
     private final LoopParts<?, ?> parts;
     private final Positions<?, ?> positions;
-    private final GroupMember<?, ?> member;
+    private final GroupConsumer<?, ?> member;
     private final FirstStarts<TopicPartition> firstStarts;
 
-    GroupOffsets(LoopParts<?, ?> parts, Positions<?, ?> positions, GroupMember<?, ?> member) {
+    GroupOffsets(LoopParts<?, ?> parts, Positions<?, ?> positions, GroupConsumer<?, ?> member) {
         this.parts = parts;
         this.positions = positions;
         this.member = member;

@@ -30,7 +30,7 @@ final class GroupSource<K, V> implements Source<K, V> {
 
     private final LoopParts<?, ?> parts;
     private final Positions<K, V> positions;
-    private final GroupMember<K, V> member;
+    private final GroupConsumer<K, V> member;
     private final GroupStarts<K, V> starts;
     private final GroupOffsets offsets;
     private final GroupStatus status;
@@ -54,7 +54,7 @@ final class GroupSource<K, V> implements Source<K, V> {
         StateEvents events = new StateEvents(
                 listener, failure -> parts.wakeup.stop(LoopErrors.stop(Causes.message(failure), failure)));
         this.positions = new Positions<>(events, RenewalSchedules.of(parts.input.groupId()), recordsStayUnchanged);
-        this.member = new GroupMember<>(parts, consumers, positions);
+        this.member = new GroupConsumer<>(parts, consumers, positions);
         this.starts = new GroupStarts<>(parts, positions, member);
         this.offsets = new GroupOffsets(parts, positions, member);
         this.status = new GroupStatus(parts, positions.all());

@@ -26,12 +26,12 @@ final class GroupStarts<K, V> {
 
     private final LoopParts<?, ?> parts;
     private final Positions<K, V> positions;
-    private final GroupMember<K, V> member;
+    private final GroupConsumer<K, V> member;
     private final StartSearches<PartitionPosition<K, V>> searches;
     private final OffsetReset configured;
     private Deadline nextLookup = Deadline.in(Duration.ZERO);
 
-    GroupStarts(LoopParts<?, ?> parts, Positions<K, V> positions, GroupMember<K, V> member) {
+    GroupStarts(LoopParts<?, ?> parts, Positions<K, V> positions, GroupConsumer<K, V> member) {
         this.parts = parts;
         this.positions = positions;
         this.member = member;

@@ -340,7 +340,8 @@ final class Positions<K, V> {
 
     private Finding settle(Doubt open, Map<TopicPartition, OffsetAndMetadata> offsets, boolean repeated, long now) {
         List<CommitProof.Witness> witnesses = witnesses().stream()
-                .map(each -> new CommitProof.Witness(each.partition, each.afterTaken(), each.lastCommit()))
+                .map(each -> new CommitProof.Witness(
+                        each.partition, Objects.requireNonNull(open.sent.get(each.partition)), each.lastCommit()))
                 .toList();
         Finding finding = open.proof.judge(witnesses, offsets, repeated);
         if (finding == Finding.COMMITTED) {

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.input;
 
 import io.github.kafkatxn.internal.client.LostPartitions;
+import io.github.kafkatxn.internal.client.PollWait;
 import io.github.kafkatxn.internal.client.Polls;
 import io.github.kafkatxn.internal.failure.FencingCounter;
 import io.github.kafkatxn.internal.group.Fencing;
@@ -107,7 +108,7 @@ public final class GroupInput implements Input {
         this.retries = new RetryPartitions(
                 lane, shared, new FormerGroupQueries(lane.settings.retryOwnership, cluster, lane.clock));
         this.limit = new PollLimit(lane.settings);
-        this.waiting = new PollWait(lane);
+        this.waiting = new PollWait(lane.settings.consumerProperties, lane::now);
         this.disconnects = new Disconnects(onDisconnect);
         this.commits = new GroupCommits(lane, shared, cluster, detector, firstStarts, denied, member::metadata);
         cluster.sweep().onForget(topic -> shared.tell(core -> core.forgetTopic(topic)));
@@ -178,7 +179,7 @@ public final class GroupInput implements Input {
         try {
             long maxBytes = shared.ask(InputView::pollBytes);
             limit.beforePoll(maxBytes);
-            ConsumerRecords<byte[], byte[]> polled = waiting.poll(member.consumer(), timeout);
+            ConsumerRecords<byte[], byte[]> polled = waiting.poll(member.consumer(), timeout, lane.stop::pause);
             boolean mayHaveMore = limit.wasReached(polled);
             limit.afterPoll(polled, maxBytes);
             disconnects.check();

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.client.LostPartitions;
+import io.github.kafkatxn.internal.client.PollWait;
 import io.github.kafkatxn.internal.failure.AccessRefusals;
 import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.failure.FencingCounter;
@@ -16,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -36,12 +38,13 @@ import org.jspecify.annotations.Nullable;
  * The consumer of a loop in a consumer group. After most failures a consumer cannot continue, so this class replaces
  * it.
  */
-final class GroupMember<K, V> implements ConsumerRebalanceListener {
+final class GroupConsumer<K, V> implements ConsumerRebalanceListener {
     private final LoopParts<?, ?> parts;
     private final Function<Map<String, Object>, Consumer<K, V>> factory;
     private final Positions<K, V> positions;
     private final ConsumerRenewal renewal;
     private final MemberDefaults defaults;
+    private final PollWait waiting;
     private final FencingCounter fencings = new FencingCounter(0);
 
     private @Nullable Consumer<K, V> consumer;
@@ -52,11 +55,12 @@ final class GroupMember<K, V> implements ConsumerRebalanceListener {
     /** The exception of a call that may have moved past records without returning them. The consumer is unusable. */
     private @Nullable KafkaException failure;
 
-    GroupMember(
+    GroupConsumer(
             LoopParts<?, ?> parts, Function<Map<String, Object>, Consumer<K, V>> factory, Positions<K, V> positions) {
         this.parts = parts;
         this.factory = factory;
         this.positions = positions;
+        this.waiting = new PollWait(parts.input.properties(), System::nanoTime);
         this.renewal = new ConsumerRenewal(parts.input);
         // An application with several inputs may join their partitions by number.
         this.defaults = new MemberDefaults(
@@ -93,8 +97,12 @@ final class GroupMember<K, V> implements ConsumerRebalanceListener {
     /** Polls, and passes the result to the positions. Returns the number of records. */
     int poll(Duration timeout, boolean paused) {
         change(current -> positions.prepare(current, paused, System.nanoTime()));
+        waiting.paused(positions.all().stream()
+                .filter(position -> position.paused)
+                .map(position -> position.partition)
+                .collect(Collectors.toSet()));
         try {
-            ConsumerRecords<K, V> polled = call(current -> current.poll(timeout));
+            ConsumerRecords<K, V> polled = call(current -> waiting.poll(current, timeout, parts.wakeup::pause));
             positions.polled(polled, System.nanoTime());
             updateMetadata();
             return polled.count();
