@@ -32,7 +32,7 @@ public final class LoopApp {
                     if (error.action() == Action.STOP) {
                         throw new TxnException(error); // A person must change what the message names.
                     }
-                    System.out.println(error.description()); // The loop follows each other action itself.
+                    System.out.println(error.description()); // For all other actions, the loop recovers.
                 });
             }
         }
