@@ -11,6 +11,7 @@ import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -53,7 +54,10 @@ class SmallHeapTest extends ProcessorFixture {
                 .redirectErrorStream(true)
                 .start();
         try {
-            eventually("lag of zero").until(() -> !child.isAlive() || probe().lag(topics.group(), topics.in()) == 0);
+            // The child needs much CPU time for its small heap, and shares the cores with other tests.
+            eventually("lag of zero")
+                    .atMost(Duration.ofSeconds(150))
+                    .until(() -> !child.isAlive() || probe().lag(topics.group(), topics.in()) == 0);
             assertThat(
                             child.isAlive()
                                     ? ""
