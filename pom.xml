@@ -62,7 +62,8 @@
     <groups>!(exhaustive | nightly | docker)</groups>
     <all.levels>any() | none()</all.levels>
     <!-- The tests end too soon to benefit from the optimising JIT compiler. -->
-    <surefire.jvm>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</surefire.jvm>
+    <surefire.jvm>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages ${surefire.pool}</surefire.jvm>
+    <surefire.pool />
     <!-- The first level hardly waits, so more JVMs would only load and compile the same classes again. -->
     <surefire.forks>1</surefire.forks>
     <surefire.timeout>2400</surefire.timeout>
@@ -550,6 +551,16 @@
       <id>docker</id>
       <properties>
         <groups>docker</groups>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Tests block in several CompletableFutures at once. On 2 cores, Java 25 would run them all on one thread. -->
+      <id>java-25</id>
+      <activation>
+        <jdk>[25,)</jdk>
+      </activation>
+      <properties>
+        <surefire.pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=32</surefire.pool>
       </properties>
     </profile>
     <profile>
