@@ -369,8 +369,14 @@ public final class ClusterState {
         return visibleOffsets(group);
     }
 
-    Map<TopicPartition, Offset> visibleOffsets(String group) {
-        return inGroup(group, shard -> offsets(shard.committed(group)));
+    /**
+     * Reads the committed offsets of a group like {@link #offsets}, but does not wait for markers.
+     *
+     * @param group the group id
+     * @return the offsets by partition
+     */
+    public Map<TopicPartition, Offset> visibleOffsets(String group) {
+        return isMissing(InternalTopics.OFFSETS) ? Map.of() : inGroup(group, shard -> offsets(shard.committed(group)));
     }
 
     /**

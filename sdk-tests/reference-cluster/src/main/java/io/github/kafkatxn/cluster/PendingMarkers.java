@@ -33,11 +33,11 @@ final class PendingMarkers {
 
     /** Waits up to 2 seconds for the markers of all partitions. */
     void awaitAll() {
-        awaitAll(BRIEFLY);
+        awaitMarkers(transaction -> true, BRIEFLY);
     }
 
-    void awaitAll(Duration limit) {
-        awaitMarkers(transaction -> true, limit);
+    void awaitCommits(Duration limit) {
+        awaitMarkers(transaction -> transaction.state() == TransactionState.PREPARE_COMMIT, limit);
     }
 
     /** Waits up to 2 seconds for the markers of one partition. */

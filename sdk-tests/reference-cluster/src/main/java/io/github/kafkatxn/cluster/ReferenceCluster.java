@@ -509,8 +509,14 @@ public final class ReferenceCluster implements AutoCloseable {
         return controller.call(Controller::image);
     }
 
-    /** Leaves out the paused coordinators, which send no markers. */
+    /**
+     * Leaves out the paused coordinators, which send no markers. Empty for the callback of a fault, because the thread
+     * of a node must not wait.
+     */
     private synchronized List<TransactionMetadata> transactions() {
+        if (nodes.all().anyMatch(Node::isCurrentThread)) {
+            return List.of();
+        }
         return nodes.all()
                 .filter(node -> !node.isPaused())
                 .flatMap(node -> node

@@ -253,7 +253,8 @@ final class TopicRecords {
         if (positions.isEmpty() || lag(positions, 1).containsValue(1)) {
             return false;
         }
-        markers.awaitAll(limit.minusNanos(System.nanoTime() - start));
+        markers.awaitAll();
+        markers.awaitCommits(limit.minusNanos(System.nanoTime() - start));
         return !lag(positions, 1).containsValue(1);
     }
 

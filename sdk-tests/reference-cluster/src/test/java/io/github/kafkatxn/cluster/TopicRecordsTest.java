@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
@@ -27,6 +28,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -286,6 +288,49 @@ class TopicRecordsTest {
     @Test
     void recordsWaitsForTheMarkerOfAnAbortThatHidesLaterRecords(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("a");
+        FaultRule marker = abortWithoutMarker(kafka);
+        kafka.produce("a", null, "later");
+
+        assertThat(releaseDuring(marker, () -> kafka.records("a")))
+                .extracting(TopicRecord::value)
+                .containsExactly("later");
+    }
+
+    @Test
+    @Timeout(50) // Less than the wait for the marker of a commit.
+    void awaitLagZeroReturnsWhileTheMarkerOfAnAbortIsHeld(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("a");
+        kafka.produce("a", null, "first");
+        commitAll(kafka, "a", 1);
+        abortWithoutMarker(kafka).awaitHit();
+
+        kafka.awaitLagZero("g");
+
+        assertThat(kafka.state().markers(new TopicPartition("a", 0))).isEmpty();
+    }
+
+    @Test
+    void theCallbackOfAFaultMayReadTheOffsetsOfAnotherNode(ReferenceCluster kafka) throws Exception {
+        TopicPartition partition = new TopicPartition("a", 0);
+        kafka.createTopics("a");
+        kafka.produce("a", null, "first");
+        commitAll(kafka, "a", 1);
+        kafka.moveLeader(partition, 1 - kafka.leader(kafka.groupPartition("g")));
+        Set<TopicPartition> seen = ConcurrentHashMap.newKeySet();
+        kafka.faults()
+                .on(ApiKey.PRODUCE)
+                .changeAnswer(
+                        ProduceResponseData.class,
+                        answer -> seen.addAll(kafka.state().offsets("g").keySet()));
+
+        try (var producer = producer(kafka, Map.of())) {
+            producer.send(new ProducerRecord<>("a", "second")).get();
+        }
+
+        assertThat(seen).containsExactly(partition);
+    }
+
+    private static FaultRule abortWithoutMarker(ReferenceCluster kafka) throws Exception {
         FaultRule marker = kafka.faults().on(ApiKey.WRITE_TXN_MARKERS).hold();
         try (var producer = producer(kafka, Map.of("transactional.id", "t"))) {
             producer.initTransactions();
@@ -293,11 +338,7 @@ class TopicRecordsTest {
             producer.send(new ProducerRecord<>("a", "aborted")).get();
             producer.abortTransaction();
         }
-        kafka.produce("a", null, "later");
-
-        assertThat(releaseDuring(marker, () -> kafka.records("a")))
-                .extracting(TopicRecord::value)
-                .containsExactly("later");
+        return marker;
     }
 
     /** Releases a marker when the call waits or has returned. */

@@ -98,7 +98,7 @@ final class ClusterSnapshot {
             state.subscribedTopics(group.id())
                     .forEach(topic -> state.partitions(topic).forEach(partition -> positions.put(partition, 0L)));
         }
-        state.offsets(group.id()).forEach((partition, offset) -> positions.put(partition, offset.offset()));
+        state.visibleOffsets(group.id()).forEach((partition, offset) -> positions.put(partition, offset.offset()));
         return positions;
     }
 
@@ -175,7 +175,7 @@ final class ClusterSnapshot {
     /** {@return the number of offsets before the end of each partition} */
     private Map<String, Object> lag(String group) {
         Map<String, Object> lag = new TreeMap<>();
-        cluster.state().offsets(group).forEach((partition, offset) -> {
+        cluster.state().visibleOffsets(group).forEach((partition, offset) -> {
             if (isLed(partition)) {
                 long behind = cluster.state().lastStableOffset(partition) - offset.offset();
                 lag.put(partition.toString(), "lag " + Math.max(0, behind));

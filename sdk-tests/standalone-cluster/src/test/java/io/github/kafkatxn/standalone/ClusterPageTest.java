@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.fault.ApiKey;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -12,8 +13,12 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -75,6 +80,32 @@ class ClusterPageTest {
         }
 
         assertThat(get("overview").body()).contains("\"lag\":{\"payments-0\":1}", "\"records\":1");
+    }
+
+    @Test
+    @SuppressWarnings("removal") // A group without a consumer.
+    void thePageDoesNotWaitForALateMarker() throws Exception {
+        kafka.createTopics("payments");
+        kafka.faults().on(ApiKey.WRITE_TXN_MARKERS).hold();
+        try (var producer = producer()) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.sendOffsetsToTransaction(
+                    Map.of(new TopicPartition("payments", 0), new OffsetAndMetadata(0)),
+                    new ConsumerGroupMetadata("audit"));
+            producer.commitTransaction();
+        }
+        FutureTask<List<String>> bodies = new FutureTask<>(
+                () -> List.of(get("overview").body(), get("state").body()));
+
+        new Thread(bodies).start();
+
+        await().atMost(Duration.ofSeconds(60)).until(() -> {
+            assertThat(Thread.getAllStackTraces().values().stream().flatMap(Stream::of))
+                    .noneMatch(frame -> frame.getMethodName().equals("awaitMarkers"));
+            return bodies.isDone();
+        });
+        assertThat(bodies.get()).allSatisfy(body -> assertThat(body).contains("audit"));
     }
 
     @Test

@@ -200,6 +200,11 @@ public final class Node {
         return loop.isPaused();
     }
 
+    /** {@return whether the caller runs on the thread of the node} */
+    public boolean isCurrentThread() {
+        return loop.isCurrent();
+    }
+
     /** Resumes a paused node. */
     public void resume() {
         loop.resume();
