@@ -20,10 +20,12 @@ jobs:
           - name: Java 21
             java: 21
             run: .ci/check-skips mvn -B verify
-          - name: simulations of the core and the ledger
+          - name: simulations of the core, the ledger and the loop
             run: >-
-              mvn -B -pl sdk -am test -Dsurefire.failIfNoSpecifiedTests=false -Dtest=CoreSimulationTest,LedgerSimulationTest
+              mvn -B -pl sdk -am test -Dsurefire.failIfNoSpecifiedTests=false
+              -Dtest=CoreSimulationTest,LedgerSimulationTest,LoopSimulationTest
               -Dsimulation.core.seed="$SEED" -Dsimulation.core.steps=50000000 -Dledger.seed="$SEED" -Dledger.seeds=100000
+              -Dsimulation.loop.seed="$SEED" -Dsimulation.loop.seeds=20000
           - name: simulations of the cluster and the processors
             run: mvn -B -Psimulation -pl sdk-tests/contracts -am test
           - name: differential tests
@@ -31,7 +33,7 @@ jobs:
           - name: all clients
             run: mvn -B -Pall-clients -pl sdk-tests/standalone-cluster -am verify
     env:
-      # These two simulations count up from a fixed seed. The other tests draw theirs.
+      # These three simulations count up from a fixed seed. The other tests draw theirs.
       SEED: ${{ github.run_number }}000000
     steps:
       - uses: actions/checkout@v4

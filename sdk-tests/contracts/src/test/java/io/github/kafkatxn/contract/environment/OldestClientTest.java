@@ -3,17 +3,26 @@ package io.github.kafkatxn.contract.environment;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.OWN;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectNestedClass;
+import static org.junit.platform.engine.discovery.DiscoverySelectors.selectNestedMethod;
 
 import io.github.kafkatxn.cluster.ClientLoader;
 import io.github.kafkatxn.contract.processor.ProcessorContracts;
 import io.github.kafkatxn.contract.producer.ProducerContracts;
+import io.github.kafkatxn.contract.promise.PromiseContracts;
 import io.github.kafkatxn.contract.support.KafkaTarget;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ReferenceClusterTarget;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.platform.engine.DiscoverySelector;
+import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
@@ -36,6 +45,13 @@ class OldestClientTest {
 
     /** Runs in the loader with the old client. The cluster runs outside of it, with the client of this build. */
     public static final class Contracts {
+        /** These tests pause the brokers or hold back responses. The loader has only the address of the cluster. */
+        private static final List<String> SKIPPED = List.of(
+                "onlyCommitIsAllowedAfterAnUnansweredCommit",
+                "aNewProducerSettlesACommitInDoubt",
+                "aNewProducerDoesNotChangeACompletedCommit",
+                "anInterruptWhileCommitWaitsDoesNotStopIt");
+
         private static String servers = "";
 
         private Contracts() {}
@@ -43,6 +59,7 @@ class OldestClientTest {
         public static List<String> run(String bootstrapServers) {
             servers = bootstrapServers;
             SummaryGeneratingListener listener = new SummaryGeneratingListener();
+            Skips skips = new Skips();
             LauncherFactory.create()
                     .execute(
                             LauncherDiscoveryRequestBuilder.request()
@@ -52,14 +69,27 @@ class OldestClientTest {
                                                     List.of(Producers.class), ProducerContracts.Offsets.class),
                                             selectNestedClass(List.of(Producers.class), ProducerContracts.Group.class),
                                             selectNestedClass(
-                                                    List.of(Processors.class), ProcessorContracts.Basics.class))
+                                                    List.of(Processors.class), ProcessorContracts.Basics.class),
+                                            position("lagReachesZeroBehindMarkersAndAbortedRecords"),
+                                            position("aConsumerInterceptorMayReplaceThePolledRecords"))
                                     .build(),
-                            listener);
+                            listener,
+                            skips);
             TestExecutionSummary summary = listener.getSummary();
             assertThat(summary.getTestsSucceededCount()).isPositive();
+            assertThat(skips.names).containsExactlyInAnyOrderElementsOf(SKIPPED);
             return summary.getFailures().stream()
                     .map(failure -> failure.getTestIdentifier().getUniqueId() + ": " + failure.getException())
                     .toList();
+        }
+
+        private static DiscoverySelector position(String name) {
+            Class<?> contract = PromiseContracts.Positions.class;
+            List<Method> methods = Stream.of(contract.getSuperclass().getDeclaredMethods())
+                    .filter(method -> method.getName().equals(name))
+                    .toList();
+            assertThat(methods).as(name).hasSize(1);
+            return selectNestedMethod(List.of(Promises.class), contract, methods.get(0));
         }
 
         private static KafkaTarget target() {
@@ -75,6 +105,28 @@ class OldestClientTest {
                 }
             };
         }
+    }
+
+    /** The reports of the build do not show the skips of an inner launcher. */
+    private static final class Skips implements TestExecutionListener {
+        final List<String> names = new ArrayList<>();
+
+        @Override
+        public void executionSkipped(TestIdentifier test, String reason) {
+            names.add(test.getLegacyReportingName().replaceFirst("\\(.*", ""));
+        }
+
+        @Override
+        public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+            if (result.getStatus() == TestExecutionResult.Status.ABORTED) {
+                executionSkipped(test, "an assumption has failed");
+            }
+        }
+    }
+
+    @OnCluster(OWN)
+    static class Promises extends PromiseContracts {
+        final KafkaTarget target = Contracts.target();
     }
 
     @OnCluster(OWN)

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.group;
 
+import static io.github.kafkatxn.contract.support.ClusterProbe.committedOffsets;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -17,7 +18,7 @@ import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** A processor repeats an offset that another application has committed. {@link QuietPartitionTest} shows why. */
+/** A processor repeats an offset that another application has committed. {@code QuietPartitionTest} shows why. */
 @OnCluster(REFERENCE)
 class RepeatedOffsetTest extends ProcessorFixture {
     @Test
@@ -43,8 +44,7 @@ class RepeatedOffsetTest extends ProcessorFixture {
                 .changeAnswer(EndTxnResponseData.class, answer -> {})
                 .awaitHit();
 
-        assertThat(get(probe().admin().listConsumerGroupOffsets(topics.group()).partitionsToOffsetAndMetadata()))
-                .isEqualTo(offsets);
+        assertThat(committedOffsets(probe().admin(), topics.group())).isEqualTo(offsets);
         feed(topics, 0, 1);
         awaitLagZero(topics);
         assertThat(probe().committedValues(topics.out())).containsExactly("0:0002");

@@ -10,7 +10,7 @@ public abstract class PromiseContracts {
     class FailingCode extends FailingCodeContract {}
 
     @Nested
-    class Positions extends PositionsContract {}
+    public class Positions extends PositionsContract {}
 
     @Nested
     class DeletedInputTopic extends DeletedInputTopicContract {}
