@@ -25,7 +25,7 @@ import picocli.CommandLine.TypeConversionException;
  * @param doubt why the text could also mean another time, and how to avoid that; null if it could not
  */
 record TypedTime(String text, Instant instant, @Nullable String doubt) {
-    private static final Pattern AGE_PART = Pattern.compile("(\\d{1,6}) ?([dhms]) ?");
+    private static final Pattern AGE_PART = Pattern.compile("(\\d{1,6}) ?(min|[wdhms]) ?");
     private static final Pattern AGE = Pattern.compile("(?:" + AGE_PART + ")++(?:ago)?");
 
     /** A dash directly after the date could begin a time or an offset, so it does not match. */
@@ -91,9 +91,10 @@ record TypedTime(String text, Instant instant, @Nullable String doubt) {
     private static Duration age(MatchResult part) {
         long number = Long.parseLong(part.group(1));
         return switch (part.group(2)) {
+            case "w" -> Duration.ofDays(7 * number);
             case "d" -> Duration.ofDays(number);
             case "h" -> Duration.ofHours(number);
-            case "m" -> Duration.ofMinutes(number);
+            case "m", "min" -> Duration.ofMinutes(number);
             default -> Duration.ofSeconds(number);
         };
     }

@@ -12,7 +12,7 @@ final class Values {
 
     /** A number without a unit means milliseconds, as in Kafka's own tools. */
     static final class Timeout implements ITypeConverter<Duration> {
-        private static final Pattern TEXT = Pattern.compile("([1-9]\\d{0,8})(ms|s|m|h|)");
+        private static final Pattern TEXT = Pattern.compile("([1-9]\\d{0,8})(ms|s|m|min|h|)");
 
         @Override
         public Duration convert(String text) {
@@ -21,7 +21,7 @@ final class Values {
                 long number = Long.parseLong(parts.group(1));
                 Duration timeout = switch (parts.group(2)) {
                     case "h" -> Duration.ofHours(number);
-                    case "m" -> Duration.ofMinutes(number);
+                    case "m", "min" -> Duration.ofMinutes(number);
                     case "s" -> Duration.ofSeconds(number);
                     default -> Duration.ofMillis(number);
                 };

@@ -16,6 +16,9 @@ class TypedTimeTest {
     @CsvSource(delimiter = '|', textBlock = """
             1h                                   | 2030-01-31T11:00:00Z     | false
             2d04h                                | 2030-01-29T08:00:00Z     | false
+            30min                                | 2030-01-31T11:30:00Z     | false
+            1w                                   | 2030-01-24T12:00:00Z     | false
+            2w 1d 5 min ago                      | 2030-01-16T11:55:00Z     | false
             90m ago                              | 2030-01-31T10:30:00Z     | false
             1798699938474                        | 2026-12-31T06:52:18.474Z | false
             2026-12-31T06:52:19.144Z             | 2026-12-31T06:52:19.144Z | false
@@ -39,6 +42,12 @@ class TypedTimeTest {
         TypedTime time = TypedTime.parse(text, NOW);
         assertThat(time.instant()).isEqualTo(expected);
         assertThat(time.doubt() != null).as(time.doubt()).isEqualTo(ambiguous);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"30m", "30min"})
+    void aTimeoutHasTheSameMinutesAsAnAge(String text) {
+        assertThat(new Values.Timeout().convert(text)).hasMinutes(30);
     }
 
     @ParameterizedTest
