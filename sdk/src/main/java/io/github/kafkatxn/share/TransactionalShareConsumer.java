@@ -84,7 +84,7 @@ public final class TransactionalShareConsumer<K, V> implements AutoCloseable {
     private static final String EXPLICIT = "explicit";
 
     static {
-        ShareConsumerAccess.register(TransactionalShareConsumer::heldBatches);
+        ShareConsumerAccess.register(consumer -> ((TransactionalShareConsumer<?, ?>) consumer).heldBatches());
     }
 
     private record RecordPosition(TopicPartition partition, long offset) {}

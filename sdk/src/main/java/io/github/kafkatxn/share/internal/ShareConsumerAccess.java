@@ -1,17 +1,20 @@
 package io.github.kafkatxn.share.internal;
 
 import io.github.kafkatxn.internal.client.HeldBatches;
-import io.github.kafkatxn.share.TransactionalShareConsumer;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Gives the processor a part of a {@link TransactionalShareConsumer} that is no public API. Thread-safe. */
+/**
+ * Gives the loop and the processor a part of a {@code TransactionalShareConsumer} that is no public API. The consumer
+ * depends on this class, so the signatures name only its supertype. Thread-safe.
+ */
 public final class ShareConsumerAccess {
     private static volatile @Nullable Accessor accessor;
 
     /** Reads a private field of the consumer. */
     public interface Accessor {
-        <K, V> @Nullable HeldBatches<K, V> heldBatches(TransactionalShareConsumer<K, V> consumer);
+        @Nullable
+        HeldBatches<?, ?> heldBatches(AutoCloseable consumer);
     }
 
     private ShareConsumerAccess() {}
@@ -21,8 +24,13 @@ public final class ShareConsumerAccess {
         accessor = ofConsumers;
     }
 
-    /** {@return null if this version of kafka-clients cannot fetch while it holds records} */
-    public static <K, V> @Nullable HeldBatches<K, V> heldBatches(TransactionalShareConsumer<K, V> consumer) {
-        return Objects.requireNonNull(accessor).heldBatches(consumer);
+    /**
+     * {@return null if this version of kafka-clients cannot fetch while it holds records}
+     *
+     * @param consumer a {@code TransactionalShareConsumer<K, V>}
+     */
+    @SuppressWarnings("unchecked")
+    public static <K, V> @Nullable HeldBatches<K, V> heldBatches(AutoCloseable consumer) {
+        return (HeldBatches<K, V>) Objects.requireNonNull(accessor).heldBatches(consumer);
     }
 }
