@@ -38,10 +38,10 @@ function text(value, nameOfNull) {
   return value;
 }
 
-// A long class name or path breaks between its parts, not inside of a word.
-function headerValue(value) {
-  const parts = value.split(/(?<=[./,])(?=\S)/);
-  return element("dd", {}, ...parts.flatMap(part => [text(part), element("wbr", {})]));
+// A long name or path breaks between its parts, not inside of a word.
+function breakable(tag, content) {
+  const parts = content.split(/(?<=[./,])(?=\S)/);
+  return element(tag, {}, ...parts.flatMap(part => [text(part), element("wbr", {})]));
 }
 
 // The cell has the simple name of the class. Its tooltip has the full name and the message.
@@ -56,7 +56,7 @@ function recordRow(record, withException) {
     element("pre", {}, text(record.value && indentIfJson(record.value), "tombstone")));
   if (headers.length) {
     details.append(element("dl", { "aria-label": "Headers" },
-      ...headers.flatMap(([name, value]) => [element("dt", {}, name), headerValue(value)])));
+      ...headers.flatMap(([name, value]) => [breakable("dt", name), breakable("dd", value)])));
   }
   return row(record.partition + "-" + record.offset, cell(record.partition), cell(record.offset),
     cell(time(record.timestamp)), cell(span(record.status, record.status)),
