@@ -256,6 +256,37 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.5.1</version>
+          <configuration>
+            <archive>
+              <!-- SdkVersion reads both entries. -->
+              <manifestEntries>
+                <Implementation-Title>${project.artifactId}</Implementation-Title>
+                <Implementation-Version>${project.version}</Implementation-Version>
+              </manifestEntries>
+            </archive>
+          </configuration>
+        </plugin>
+        <plugin>
+          <!-- Lists the libraries of a shaded jar with their licences, in META-INF/THIRD-PARTY.txt. -->
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>license-maven-plugin</artifactId>
+          <version>2.7.0</version>
+          <executions>
+            <execution>
+              <id>notices</id>
+              <goals>
+                <goal>add-third-party</goal>
+              </goals>
+              <phase>prepare-package</phase>
+              <configuration>
+                <outputDirectory>${project.build.outputDirectory}/META-INF</outputDirectory>
+                <includedScopes>compile,runtime</includedScopes>
+                <excludedGroups>${project.groupId}</excludedGroups>
+                <failOnMissing>true</failOnMissing>
+                <force>true</force>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -632,6 +663,7 @@
           <plugins>
             <plugin>
               <artifactId>maven-failsafe-plugin</artifactId>
+              <version>3.6.1</version>
               <executions>
                 <execution>
                   <id>default</id>
@@ -681,6 +713,29 @@
                 </goals>
               </execution>
             </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- mvn -B -Dpublished -Pjavadoc: the Javadoc of all public packages, in target/reports/apidocs -->
+      <id>javadoc</id>
+      <build>
+        <defaultGoal>javadoc:aggregate</defaultGoal>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <skip>false</skip>
+              <legacyMode>true</legacyMode>
+              <!-- The Javadoc of the test clusters omits some tags. -->
+              <doclint>all,-missing</doclint>
+              <!-- These two are programs, not libraries. -->
+              <skippedModules>kafka-txn-cli,kafka-txn-cluster</skippedModules>
+              <overview>${maven.multiModuleProjectDirectory}/sdk/src/site/overview.html</overview>
+              <bottom>Apache License 2.0</bottom>
+            </configuration>
           </plugin>
         </plugins>
       </build>

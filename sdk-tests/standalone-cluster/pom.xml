@@ -137,6 +137,10 @@
     <finalName>kafka-txn-cluster</finalName>
     <plugins>
       <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>license-maven-plugin</artifactId>
+      </plugin>
+      <plugin>
         <!-- One jar with everything. Only the classes that a test shares with its own kafka-clients keep their names. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
@@ -267,6 +271,8 @@
                     <exclude>META-INF/versions/**</exclude>
                     <exclude>module-info.class</exclude>
                     <exclude>common/message/**</exclude>
+                    <!-- The jar omits these providers, and Java refuses a module that names a missing one. -->
+                    <exclude>META-INF/services/*.ConfigProvider</exclude>
                     <!-- The client of the user would report this version as its own. -->
                     <exclude>kafka/kafka-version.properties</exclude>
                   </excludes>
@@ -287,6 +293,7 @@
                   <mainClass>io.github.kafkatxn.standalone.ClusterCommand</mainClass>
                   <manifestEntries>
                     <Implementation-Version>${project.version}</Implementation-Version>
+                    <Automatic-Module-Name>io.github.kafkatxn.standalone</Automatic-Module-Name>
                   </manifestEntries>
                 </transformer>
               </transformers>
@@ -387,6 +394,57 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- The jar contains kafka-txn-test, so its sources and its Javadoc do too. -->
+      <id>published</id>
+      <activation>
+        <property>
+          <name>published</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>build-helper-maven-plugin</artifactId>
+            <version>3.6.0</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>add-source</goal>
+                </goals>
+                <!-- In an earlier phase, Maven would compile these sources again. -->
+                <phase>prepare-package</phase>
+                <configuration>
+                  <sources>
+                    <source>../reference-cluster/src/main/java</source>
+                  </sources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <legacyMode>true</legacyMode>
+              <additionalDependencies>
+                <dependency>
+                  <groupId>org.junit.jupiter</groupId>
+                  <artifactId>junit-jupiter-api</artifactId>
+                  <version>${junit.version}</version>
+                </dependency>
+                <dependency>
+                  <groupId>org.junit.platform</groupId>
+                  <artifactId>junit-platform-commons</artifactId>
+                  <version>1.14.4</version>
+                </dependency>
+              </additionalDependencies>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- Tests the packaged jar with the other minor versions of the client too. -->
       <id>all-clients</id>

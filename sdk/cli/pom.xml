@@ -81,6 +81,10 @@
     <finalName>kafka-txn</finalName>
     <plugins>
       <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>license-maven-plugin</artifactId>
+      </plugin>
+      <plugin>
         <!-- One jar with everything. Kafka's classes keep their names, because properties and login modules use them. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>

@@ -9,9 +9,11 @@ import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.spring.ProcessorDefinition;
 import java.io.IOException;
+import java.lang.module.ModuleFinder;
 import java.lang.reflect.Field;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -52,6 +54,31 @@ class ReleasedJarsTest {
     void signaturesOfTheShadedCluster() throws Exception {
         try (var loader = loaderOf(CLUSTER_JAR)) {
             Signatures.of(CLUSTER_JAR, loader).assertKeepsReleased("kafka-txn-cluster");
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("artifacts")
+    void theManifestHasTheVersion(String artifact) {
+        assertThat(ARTIFACTS.get(artifact).getPackage().getImplementationVersion())
+                .matches("\\d+\\.\\d+.*");
+    }
+
+    @Test
+    void theShadedClusterHasAModuleName() {
+        assertThat(ModuleFinder.of(CLUSTER_JAR).find("io.github.kafkatxn.standalone"))
+                .isPresent();
+    }
+
+    @Test
+    void theShadedJarsNameTheirLibrariesAndLicences() throws IOException {
+        for (Path shaded : Set.of(CLUSTER_JAR, TOOL_JAR)) {
+            try (var jar = FileSystems.newFileSystem(shaded)) {
+                assertThat(Files.readString(jar.getPath("META-INF/THIRD-PARTY.txt")))
+                        .containsPattern("BSD.*zstd-jni")
+                        .contains("kafka-clients", "slf4j-simple")
+                        .doesNotContain("junit");
+            }
         }
     }
 

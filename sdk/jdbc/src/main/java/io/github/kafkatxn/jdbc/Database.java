@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import io.github.kafkatxn.internal.config.SdkVersion;
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.jdbc.internal.ManagedDataSources;
 import io.github.kafkatxn.processor.OutageException;
@@ -75,8 +76,10 @@ public final class Database {
      * of this data source runs the transactions of a {@link JdbcTransform}.
      *
      * @param dataSource should be a connection pool, because each transaction takes a connection and closes it
+     * @throws IllegalStateException if kafka-txn-jdbc and kafka-txn-sdk have different versions
      */
     public static Database of(DataSource dataSource) {
+        SdkVersion.requireSame("kafka-txn-jdbc", Database.class);
         return new Database(Objects.requireNonNull(dataSource, "dataSource"), DEFAULT_PREFIX);
     }
 
