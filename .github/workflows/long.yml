@@ -4,6 +4,8 @@ on:
   schedule:
     - cron: '17 2 * * *'
   workflow_dispatch:
+permissions:
+  contents: read
 jobs:
   long:
     name: ${{ matrix.name }}
