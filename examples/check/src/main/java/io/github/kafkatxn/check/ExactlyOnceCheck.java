@@ -1,6 +1,7 @@
 package io.github.kafkatxn.check;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,7 @@ public final class ExactlyOnceCheck {
     private final List<String> outputTopics;
     private final List<Workload.Input> inputs = new ArrayList<>();
     private BiFunction<String, byte[], String> describeValue = (topic, value) -> Workload.describe(value);
+    private Duration lateBy = Duration.ofSeconds(5);
     private Pattern only = Pattern.compile(System.getProperty("check.only", ".*"));
     private Consumer<String> progress = System.out::println;
 
@@ -59,6 +61,12 @@ public final class ExactlyOnceCheck {
         return this;
     }
 
+    /** Sets the delay of a late response, by default 5 s. It must be longer than the application's own timeouts. */
+    public ExactlyOnceCheck lateBy(Duration delay) {
+        lateBy = delay;
+        return this;
+    }
+
     /** Sets the receiver of one line for each run. The default prints it. */
     public ExactlyOnceCheck progress(Consumer<String> lines) {
         progress = lines;
@@ -71,7 +79,7 @@ public final class ExactlyOnceCheck {
             throw new IllegalStateException(
                     "The check needs at least " + Workload.STAGES + " inputs, but has " + inputs.size());
         }
-        Workload workload = new Workload(group, List.copyOf(inputs), outputTopics, describeValue);
+        Workload workload = new Workload(group, List.copyOf(inputs), outputTopics, describeValue, lateBy);
         var pool =
                 new ThreadPoolExecutor(PARALLEL_RUNS, PARALLEL_RUNS, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
         try {

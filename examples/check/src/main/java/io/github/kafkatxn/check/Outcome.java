@@ -7,7 +7,7 @@ import java.util.List;
  * The result of one run.
  *
  * @param outputs the committed outputs, sorted
- * @param requests the transactional requests of the stages that get faults
+ * @param requests the transactional requests of all stages
  */
 record Outcome(List<String> outputs, End end, boolean faultHappened, List<Scenario.Request> requests, String story) {
     enum End {

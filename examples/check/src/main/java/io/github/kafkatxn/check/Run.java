@@ -90,24 +90,34 @@ final class Run {
                 }
             }
             settle();
-            if (stage < Workload.STAGES) {
-                requests.addAll(transactionalRequests(stage, from));
-            }
+            requests.addAll(transactionalRequests(stage, from));
+        }
+        if (scenario.kind() == Scenario.Kind.ABORTED_INPUT) {
+            abortAnInput();
         }
         requireClientIds();
+        if (scenario.kind() == Scenario.Kind.CLEAN) {
+            requireMember();
+            workload.requireNoOtherOutputs(kafka.state());
+        }
         Outcome.End end = finish();
         return new Outcome(workload.outputs(kafka), end, happened, requests, story.tell());
     }
 
     private void write(int stage) {
         List<Workload.Input> inputs = workload.stage(stage);
-        if (scenario.kind() == Scenario.Kind.ABORTED_INPUT) {
-            story.add("FAULT: Another producer writes the next input, and aborts it.");
-            Workload.Input next = inputs.get(0);
-            kafka.produceAborted(next.topic(), next.key(), next.value(), next.headers());
-        }
+
         story.add(inputs.size() == 1 ? "1 input arrives." : inputs.size() + " inputs arrive.");
         inputs.forEach(input -> kafka.produce(input.topic(), input.key(), input.value(), input.headers()));
+    }
+
+    /** Comes last, so that the other inputs have the same offsets in all runs. */
+    private void abortAnInput() throws InterruptedException {
+        story.add("FAULT: Another producer writes the first input again, and aborts it.");
+        Workload.Input first = workload.inputs().get(0);
+        long from = story.now();
+        kafka.produceAborted(first.topic(), first.key(), first.value(), first.headers());
+        await(STEP, () -> isIdle(from));
     }
 
     private FaultRule plan(Scenario.Request target) {
@@ -146,8 +156,9 @@ final class Run {
     }
 
     private void respondLate(FaultRule rule) throws InterruptedException {
-        story.addFault("FAULT: The broker handles the last request, but does not respond within max.block.ms.");
-        await(MAX_BLOCK.multipliedBy(5).dividedBy(2), () -> false); // A repeated call times out, too.
+        story.addFault("FAULT: The broker handles the last request, but does not respond for "
+                + workload.lateBy().toSeconds() + " s.");
+        await(workload.lateBy(), () -> false);
         rule.remove();
     }
 
@@ -269,6 +280,13 @@ final class Run {
         try (kafka) {
             kafka.faults().clear();
             stop(started);
+        }
+    }
+
+    /** Without a group, the second instance of a fault would process every input, too. */
+    private void requireMember() throws UndecidedException {
+        if (requestsAfter(0).noneMatch(Run::isJoin)) {
+            throw new UndecidedException("The application joins no group. The check needs subscribe, not assign.");
         }
     }
 

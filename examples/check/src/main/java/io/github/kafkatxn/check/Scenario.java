@@ -53,7 +53,11 @@ record Scenario(Kind kind, @Nullable Request request) {
     static List<Scenario> all(Collection<Request> requests) {
         List<Scenario> all = new ArrayList<>(List.of(new Scenario(Kind.ABORTED_INPUT, null)));
         for (Kind kind : EnumSet.range(Kind.ERROR, Kind.REBALANCE)) {
-            requests.forEach(request -> all.add(new Scenario(kind, request)));
+            // The last stage has the same requests as the others. Two faults make the application repeat its inputs.
+            boolean inLastStage = kind == Kind.ERROR || kind == Kind.CRASH_BEFORE;
+            requests.stream()
+                    .filter(request -> inLastStage || request.stage() < Workload.STAGES)
+                    .forEach(request -> all.add(new Scenario(kind, request)));
         }
         return all;
     }

@@ -3,6 +3,7 @@ package io.github.kafkatxn.check;
 import io.github.kafkatxn.cluster.ClusterState;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -13,10 +14,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The topics and inputs of each run. The inputs arrive in three stages: a backlog before the start, a single record,
- * and the rest. The last stage has no fault, and shows the damage of an earlier one.
+ * and the rest. Each stage also shows the damage of an earlier one.
  */
 record Workload(
-        String group, List<Input> inputs, List<String> outputTopics, BiFunction<String, byte[], String> describeValue) {
+        String group,
+        List<Input> inputs,
+        List<String> outputTopics,
+        BiFunction<String, byte[], String> describeValue,
+        Duration lateBy) {
     static final int STAGES = 3;
 
     @SuppressWarnings("ArrayRecordComponent") // Inputs are never compared.
@@ -33,10 +38,12 @@ record Workload(
         outputTopics.forEach(kafka::createTopics);
     }
 
-    /** {@return the number of inputs after the committed offsets} */
+    /**
+     * {@return the number of inputs after the committed offsets} The application may also read topics that it writes.
+     */
     long lag(ClusterState state) {
         var offsets = state.offsets(group);
-        return inputTopics()
+        return readTopics(state)
                 .flatMap(topic -> state.partitions(topic).stream())
                 .mapToLong(partition -> {
                     ClusterState.Offset committed = offsets.get(partition);
@@ -67,6 +74,25 @@ record Workload(
         boolean readable = Arrays.equals(bytes, text.getBytes(StandardCharsets.UTF_8))
                 && text.chars().noneMatch(Character::isISOControl);
         return readable ? "\"" + text + "\"" : "0x" + HexFormat.of().formatHex(bytes);
+    }
+
+    /** Nobody would compare the records of such a topic. Kafka and Kafka Streams also write topics of their own. */
+    void requireNoOtherOutputs(ClusterState state) throws UndecidedException {
+        List<String> known =
+                Stream.concat(readTopics(state), outputTopics.stream()).toList();
+        List<String> others = state.topics().stream()
+                .filter(topic -> !known.contains(topic) && !topic.startsWith("__") && !topic.endsWith("-changelog"))
+                .filter(topic -> state.partitions(topic).stream().anyMatch(partition -> state.endOffset(partition) > 0))
+                .toList();
+        if (!others.isEmpty()) {
+            throw new UndecidedException("The application also writes " + others + ". Name all output topics.");
+        }
+    }
+
+    private Stream<String> readTopics(ClusterState state) {
+        return Stream.concat(inputTopics(), state.subscribedTopics(group).stream())
+                .distinct()
+                .filter(state.topics()::contains);
     }
 
     private Stream<String> inputTopics() {

@@ -1,0 +1,126 @@
+package io.github.kafkatxn.check;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Applications with other shapes than that of the example. Each ends after any exception, and the check restarts it.
+ */
+@Tag("exhaustive")
+class OtherApplicationsTest {
+    @Test
+    void theLastInputGetsFaultsToo() throws InterruptedException {
+        Application application = instance -> {
+            try (var outside =
+                    new KafkaProducer<>(instance.producerConfig(), new StringSerializer(), new StringSerializer())) {
+                subscribing(
+                                input -> {
+                                    if (input.value().equals("3")) {
+                                        var unused = outside.send(new ProducerRecord<>("out", "outside"));
+                                        outside.flush();
+                                    }
+                                    return copy(input);
+                                },
+                                "in")
+                        .run(instance);
+            }
+        };
+
+        assertThat(check("ERROR:.*:TXN_OFFSET_COMMIT:1", application))
+                .startsWith("NOT_EXACTLY_ONCE")
+                .contains("stage3", "outside");
+    }
+
+    @Test
+    void anOutputMayContainTheOffsetOfItsInput() throws InterruptedException {
+        Application application = subscribing(input -> new ProducerRecord<>("out", "id " + input.offset()), "in");
+
+        assertThat(check("ABORTED_INPUT", application)).startsWith("PASSED");
+    }
+
+    @Test
+    void anApplicationMayReadATopicThatItWrites() throws InterruptedException {
+        Application application = subscribing(
+                input -> input.topic().equals("in") ? new ProducerRecord<>("middle", input.value()) : copy(input),
+                "in",
+                "middle");
+
+        assertThat(check("ERROR:stage3:PRODUCE:2", application)).startsWith("PASSED");
+    }
+
+    @Test
+    void anOutputTopicThatNobodyComparesIsNamed() throws InterruptedException {
+        Application application = subscribing(
+                input -> input.value().equals("1") ? new ProducerRecord<>("forgotten", "1") : copy(input), "in");
+
+        assertThat(check("ABORTED_INPUT", application)).startsWith("UNDECIDED").contains("[forgotten]");
+    }
+
+    @Test
+    void anApplicationWithoutAGroupIsNotAccused() throws InterruptedException {
+        var partitions = List.of(new TopicPartition("in", 0), new TopicPartition("in", 1));
+        Application application = loop(OtherApplicationsTest::copy, consumer -> consumer.assign(partitions));
+
+        assertThat(check("ZOMBIE:stage2:END_TXN:1", application))
+                .startsWith("UNDECIDED")
+                .contains("not assign");
+    }
+
+    private static String check(String faults, Application application) throws InterruptedException {
+        var check = new ExactlyOnceCheck("group", "out", "middle").only(faults);
+        List.of("1", "2", "3").forEach(value -> check.input("in", "key", value));
+        return check.run(application).toString();
+    }
+
+    private static ProducerRecord<String, String> copy(ConsumerRecord<String, String> input) {
+        return new ProducerRecord<>("out", input.value());
+    }
+
+    private static Application subscribing(
+            Function<ConsumerRecord<String, String>, ProducerRecord<String, String>> transform, String... topics) {
+        return loop(transform, consumer -> consumer.subscribe(List.of(topics)));
+    }
+
+    private static Application loop(
+            Function<ConsumerRecord<String, String>, ProducerRecord<String, String>> transform,
+            Consumer<KafkaConsumer<String, String>> begin) {
+        return instance -> {
+            Map<String, Object> writing = new HashMap<>(instance.producerConfig());
+            writing.put("transactional.id", instance.name());
+            Map<String, Object> reading = new HashMap<>(instance.consumerConfig());
+            reading.putAll(Map.of("group.id", "group", "auto.offset.reset", "earliest"));
+            reading.putAll(Map.of("isolation.level", "read_committed", "enable.auto.commit", false));
+            try (var producer = new KafkaProducer<>(writing, new StringSerializer(), new StringSerializer());
+                    var consumer = new KafkaConsumer<>(reading, new StringDeserializer(), new StringDeserializer())) {
+                producer.initTransactions();
+                begin.accept(consumer);
+                while (instance.isRunning()) {
+                    var inputs = consumer.poll(Duration.ofMillis(100));
+                    if (!inputs.isEmpty()) {
+                        producer.beginTransaction();
+                        for (var input : inputs) {
+                            producer.send(transform.apply(input)).get();
+                        }
+                        producer.sendOffsetsToTransaction(inputs.nextOffsets(), consumer.groupMetadata());
+                        producer.commitTransaction();
+                    }
+                }
+            }
+        };
+    }
+}
