@@ -28,6 +28,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the offsets of a loop: with records, without records, and as the probe of a {@link CommitProof}. */
@@ -86,8 +87,11 @@ final class GroupOffsets {
     /** Commits the offsets without records that are due. */
     void storePositions() {
         Map<TopicPartition, OffsetAndMetadata> offsets = marked(positions.unstored(System.nanoTime()));
-        offsets.putAll(positions.renewals(
-                partitions -> present(stableOffsets(partitions, deadline()).values()), System.nanoTime()));
+        // A renewal can wait, but a wakeup cannot end its transaction.
+        if (!parts.wakeup.isSet() && !(parts.topics.problem().orElse(null) instanceof TimeoutException)) {
+            offsets.putAll(positions.renewals(
+                    partitions -> present(stableOffsets(partitions, deadline()).values()), System.nanoTime()));
+        }
         if (!offsets.isEmpty()) {
             send(parts.producer.begin(), offsets);
             parts.producer.commit();

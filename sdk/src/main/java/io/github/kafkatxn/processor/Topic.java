@@ -124,7 +124,7 @@ public final class Topic<K, V> {
      *
      * <p>It knows the headers of this library and the default ones of spring-kafka. Each lane warns once for a topic
      * whose moved records still reach the transform. These have another original topic, or spring-kafka has moved them
-     * for this group.
+     * for this group, or has not named the group.
      *
      * @return a new pattern; this one does not change
      * @throws IllegalStateException if this is no {@linkplain #matching pattern}

@@ -90,7 +90,7 @@ final class LaneStop {
         CompletableFuture<Void> late = CompletableFuture.runAsync(
                 Thread.currentThread()::interrupt,
                 CompletableFuture.delayedExecutor(
-                        signal.timeFor(Wait.INTERRUPT_OF_CLOSE).toMillis(), TimeUnit.MILLISECONDS));
+                        signal.timeFor(Wait.INTERRUPT_OF_CLOSE).toMillis(), TimeUnit.MILLISECONDS, Runnable::run));
         try {
             input.close(signal.timeFor(Wait.CLOSE_CLIENT));
         } catch (RuntimeException e) {

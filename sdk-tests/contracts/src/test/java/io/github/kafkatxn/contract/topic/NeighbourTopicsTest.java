@@ -233,9 +233,16 @@ class NeighbourTopicsTest extends ProcessorFixture {
         withoutGroup.headers().add(header, a.getBytes(UTF_8));
         var movedTwice = movedBySpring("moved twice", header, a, "shipping");
         movedTwice.headers().add(header, b.getBytes(UTF_8));
-        append(topics, List.of(withoutGroup, movedTwice, movedBySpring("copied back", header, b, "shipping")));
+        var movedOn = movedBySpring("last moved by this group", header, a, "shipping");
+        movedOn.headers()
+                .add("kafka_dlt-original-consumer-group", topics.group().getBytes(UTF_8));
+        append(topics, List.of(withoutGroup, movedTwice, movedOn, movedBySpring("copied back", header, b, "shipping")));
 
-        awaitOutputs(start(copying(Kind.RECORD, tenants.skipMovedRecords())), "copied back");
+        awaitOutputs(
+                start(copying(Kind.RECORD, tenants.skipMovedRecords())),
+                "without a group",
+                "last moved by this group",
+                "copied back");
     }
 
     /** A group that has migrated from spring-kafka has passed the originals of its retries. */

@@ -22,9 +22,6 @@ public final class Renewals {
         /** Whether the answer to the lane's question still counts. */
         boolean asked;
 
-        @Nullable
-        OffsetAndMetadata lastAnswer;
-
         Partition(OffsetRenewal renewal) {
             this.renewal = renewal;
         }
@@ -63,7 +60,7 @@ public final class Renewals {
 
     /**
      * Receives a stable offset. A former coordinator can return an old one. So an offset counts only if the lane
-     * continues exactly there, or if the next answer confirms it.
+     * continues exactly there.
      *
      * @param stable null if the request has failed, or the group has no offset
      */
@@ -72,13 +69,12 @@ public final class Renewals {
         if (partition == null || !partition.asked) {
             return;
         }
-        if (stable != null && (stable.offset() == queue.progress().offset() || stable.equals(partition.lastAnswer))) {
+        if (stable != null && stable.offset() == queue.progress().offset()) {
             partition.renewal.readStable(stable);
             core.changes++;
         } else {
             partition.renewal.postpone(now);
         }
-        partition.lastAnswer = stable;
     }
 
     /** {@return when the first offset needs a transaction} */
@@ -130,7 +126,6 @@ public final class Renewals {
             if (known == null || known.offset() != sent) {
                 partition.renewal.forget();
                 partition.asked = false;
-                partition.lastAnswer = null;
             }
         });
     }

@@ -81,7 +81,7 @@ final class MatchedRecords {
             if (skips && passing.add(record.topic())) {
                 LOG.warn(
                         "{}: the transform receives {} offset {} and similar records in spite of skipMovedRecords(): {}"
-                                + " has moved it from the topic {}, and this processor will not read its original. Unless"
+                                + " has moved it from the topic {}, and this processor may not read its original. Unless"
                                 + " you want such records, exclude their topic from the pattern",
                         lane,
                         queue,

@@ -35,7 +35,10 @@ public record MovedRecord(String group, @Nullable String topic, boolean ofSpring
         return owner == null ? movedBySpring(record) : new MovedRecord(owner, null, false);
     }
 
-    /** Each move can append these headers, so the first ones name the origin. A record there has not moved. */
+    /**
+     * Each move can append these headers, so the first topic is the origin, and the last group has moved it here. A
+     * record in its origin has not moved.
+     */
     private static @Nullable MovedRecord movedBySpring(ConsumerRecord<byte[], byte[]> record) {
         String topic = null;
         String group = "";
@@ -43,7 +46,7 @@ public record MovedRecord(String group, @Nullable String topic, boolean ofSpring
             String key = header.key();
             if (topic == null && (key.equals(SPRING_DEAD_LETTER_TOPIC) || key.equals(SPRING_RETRY_TOPIC))) {
                 topic = text(header);
-            } else if (group.isEmpty() && key.equals(SPRING_GROUP)) {
+            } else if (key.equals(SPRING_GROUP)) {
                 group = text(header);
             }
         }
@@ -76,10 +79,11 @@ public record MovedRecord(String group, @Nullable String topic, boolean ofSpring
 
     /**
      * {@return whether it has no message that the processor does not also read in its original topic} A group that has
-     * migrated from spring-kafka does not read the originals of its unfinished retries again.
+     * migrated from spring-kafka does not read the originals of its unfinished retries again. A retry that names no
+     * group may be one of them.
      */
     public boolean isRedundant(Settings settings) {
-        return topic == null || (settings.inputs.contains(topic) && !hasGroupOf(settings));
+        return topic == null || (settings.inputs.contains(topic) && !group.isEmpty() && !hasGroupOf(settings));
     }
 
     /** {@return who has moved it, for the log} */

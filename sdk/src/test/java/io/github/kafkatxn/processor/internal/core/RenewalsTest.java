@@ -75,16 +75,16 @@ class RenewalsTest extends CoreFixture {
     }
 
     @Test
-    void anOffsetAtWhichTheLaneDoesNotContinueNeedsASecondAnswer() {
-        for (OffsetAndMetadata unconfirmed : Arrays.asList(null, new OffsetAndMetadata(2), new OffsetAndMetadata(4))) {
+    void anOffsetAtWhichTheLaneDoesNotContinueIsNeverRepeated() {
+        for (OffsetAndMetadata unconfirmed : Arrays.asList(null, new OffsetAndMetadata(4), new OffsetAndMetadata(4))) {
             answer(unconfirmed);
             assertThat(nextTransactionAt()).isEqualTo(Times.NEVER);
             assertThat(renewals.takeQuestions(now)).isEmpty();
             now += MINUTE;
         }
-        answer(new OffsetAndMetadata(4));
+        answer(STABLE);
 
-        assertThat(commit().offsets()).isEqualTo(Map.of(queue, new OffsetAndMetadata(4)));
+        assertThat(commit().offsets()).isEqualTo(Map.of(queue, STABLE));
     }
 
     @ParameterizedTest
@@ -145,13 +145,13 @@ class RenewalsTest extends CoreFixture {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aPositionThatMayBeCommittedOutdatesTheStableOffset(boolean answersLate) {
-        core.input().polled(queue, List.of(), new OffsetAndMetadata(7), now);
-        answer(STABLE);
-        now += MINUTE;
+
         assertThat(renewals.takeQuestions(now)).containsExactly(queue);
         if (!answersLate) {
             renewals.answered(queue, STABLE, now);
         }
+        core.input().polled(queue, List.of(), new OffsetAndMetadata(7), now);
+        now += MINUTE;
         core.producers().notCommitted(handOver(fill()).producer, now);
         if (answersLate) {
             renewals.answered(queue, STABLE, now);
@@ -160,7 +160,7 @@ class RenewalsTest extends CoreFixture {
         core.input().polled(queue, List.of(waiting), new OffsetAndMetadata(8), now);
         now += MINUTE;
 
-        // A former coordinator answers, and no earlier answer may confirm it.
+        // A former coordinator answers.
         answer(STABLE);
         assertThat(nextTransactionAt()).isEqualTo(Times.NEVER);
     }

@@ -3,18 +3,13 @@ package io.github.kafkatxn.processor.internal.simulation;
 import io.github.kafkatxn.processor.internal.core.LaneCore;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.core.Renewals;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Set;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 
 /** Answers the questions of a lane about stable offsets. An answer can be late, missing, or of a former coordinator. */
 final class SimulatedRenewals {
     private final Map<PartitionQueue, OffsetAndMetadata> answers = new LinkedHashMap<>();
-
-    /** No Kafka client can defend itself against a former coordinator that answers every question. */
-    private final Set<PartitionQueue> misled = new HashSet<>();
 
     private final World world;
     private final ModelCluster cluster;
@@ -43,7 +38,7 @@ final class SimulatedRenewals {
     private OffsetAndMetadata fetch(PartitionQueue queue) {
         ModelBroker.Log log = ledger.assignments.get(queue).log;
         ModelGroup group = cluster.group();
-        if (world.fault(30) && misled.add(queue)) {
+        if (world.fault(30)) {
             return group.offset(log, group.version - world.oneOf(1, 3, 10));
         }
         return cluster.coordinator().isStable(log) && !world.fault(10) ? group.offset(log, group.version) : null;
