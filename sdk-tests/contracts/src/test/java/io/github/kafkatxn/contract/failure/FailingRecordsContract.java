@@ -7,6 +7,7 @@ import io.github.kafkatxn.contract.support.ProcessorEvents;
 import io.github.kafkatxn.contract.support.ProcessorFixture;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.producer.TransactionListener.Outcome;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -136,7 +137,10 @@ abstract class FailingRecordsContract extends ProcessorFixture {
                 topics.input(),
                 (record, outputs) ->
                         outputs.send(topics.output(), isBad(record.value()) ? null : record.key(), record.value())));
-        awaitLagZero(topics);
+        // The search for the invalid outputs takes many transactions, and each waits for the markers of the last one.
+        eventually("lag of zero")
+                .atMost(Duration.ofSeconds(150))
+                .until(() -> probe().lag(topics.group(), topics.in()) == 0);
 
         assertThat(probe().committedValues(topics.deadLetters()))
                 .containsExactlyElementsOf(topics.fed().stream()
