@@ -3,10 +3,13 @@ package io.github.kafkatxn.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -27,6 +30,8 @@ import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.PreferredLeaderNotAvailableException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -107,6 +112,28 @@ class AdminClientTest {
             assertThat(cluster.bootstrapServers()).isEqualTo(addresses);
             assertThat(get(admin.describeCluster().nodes()).stream().map(Node::id))
                     .contains(leader);
+        }
+    }
+
+    @Test
+    void aRequestDoesNotOvertakeEarlierMetadata() throws Exception {
+        try (ReferenceCluster cluster = ReferenceCluster.start(
+                        ClusterSettings.builder().nodes(2).build());
+                RawClient client = new RawClient(cluster.bootstrapServers().split(",", -1)[0])) {
+            client.send(new DescribeClusterRequestData(), 0, DescribeClusterResponseData.class);
+            CompletableFuture<Integer> nodes = new CompletableFuture<>();
+            cluster.faults()
+                    .on(ApiKey.DESCRIBE_CLUSTER)
+                    .changeAnswer(
+                            DescribeClusterResponseData.class,
+                            answer -> nodes.complete(answer.brokers().size()));
+            cluster.pauseNode(0);
+
+            cluster.stopNode(1);
+            client.write(new DescribeClusterRequestData(), 0);
+            cluster.resumeNode(0);
+
+            assertThat(nodes).succeedsWithin(Duration.ofSeconds(60)).isEqualTo(1);
         }
     }
 

@@ -23,12 +23,15 @@ import io.github.kafkatxn.cluster.internal.txn.TransactionCoordinator;
 import io.github.kafkatxn.cluster.internal.txn.TransactionSteps;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** A node from its start to its stop. A restart creates a new instance. */
 public final class Node {
     private final LedPartitions partitions = new LedPartitions();
+    private final Queue<ClusterImage> published = new ConcurrentLinkedQueue<>();
     private final int id;
     private final ListenAddress address;
     private final ControllerThread controller;
@@ -131,7 +134,10 @@ public final class Node {
                 loop,
                 registry,
                 image,
-                shared.interceptor(),
+                request -> {
+                    applyPublished();
+                    shared.interceptor().onRequest(request);
+                },
                 connections.frameLimit(),
                 connections.credentials().isPresent());
     }
@@ -152,7 +158,8 @@ public final class Node {
         loop.start();
         unsubscribe = controller.call(decide -> decide.subscribe(next -> {
             RandomDelays.OF_BUILD.beforeMetadata();
-            loop.execute(() -> apply(next));
+            published.add(next);
+            loop.execute(this::applyPublished);
         }));
         controller.call(decide -> {
             decide.nodeUp(id, address.advertisedHost(), bound);
@@ -256,6 +263,13 @@ public final class Node {
             server.close();
             loop.discard();
             throw e;
+        }
+    }
+
+    /** Also runs before each request, because the loop reads its sockets before it runs its tasks. */
+    private void applyPublished() {
+        for (ClusterImage next = published.poll(); next != null; next = published.poll()) {
+            apply(next);
         }
     }
 
