@@ -106,6 +106,10 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
             assignment.position = 0;
             core.input().startAt(assignment.queue, 0, world.now);
         }
+        if (reading.hasPosition(assignment.queue)
+                && core.status().progress(assignment.queue).offset() < 0) {
+            core.input().idleAt(assignment.queue, assignment.position);
+        }
         if (assignment.queue.topicId == null && !world.undescribed.contains(topic)) {
             Promise.PROGRESS.check(reading.topicsToDescribe().contains(topic), "does not ask for the id of", topic);
             world.note("described", assignment.queue);
