@@ -290,11 +290,12 @@ final class Run {
         }
     }
 
-    /** A client with another id would survive a crash. */
+    /** A client with another id would survive a crash. An admin client that only fences producers does no harm. */
     private void requireClientIds() throws UndecidedException {
         Optional<String> unknown = requestsAfter(0)
                 .filter(request ->
                         isJoin(request) || Scenario.transactionalKey(request).isPresent())
+                .filter(request -> !request.is(ApiKey.INIT_PRODUCER_ID))
                 .map(LoggedRequest::clientId)
                 .filter(id -> started.stream().map(Supervisor::clientId).noneMatch(id::startsWith))
                 .findFirst();

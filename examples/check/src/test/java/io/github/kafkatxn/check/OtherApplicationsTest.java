@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -79,6 +80,19 @@ class OtherApplicationsTest {
         assertThat(check("ZOMBIE:stage2:END_TXN:1", application))
                 .startsWith("UNDECIDED")
                 .contains("not assign");
+    }
+
+    @Test
+    void anAdminClientMayFenceProducersWithItsOwnId() throws InterruptedException {
+        Application application = instance -> {
+            try (Admin admin = Admin.create(
+                    Map.of("bootstrap.servers", instance.producerConfig().get("bootstrap.servers")))) {
+                admin.fenceProducers(List.of("former")).all().get();
+            }
+            subscribing(OtherApplicationsTest::copy, "in").run(instance);
+        };
+
+        assertThat(check("ERROR:stage2:PRODUCE:1", application)).startsWith("PASSED");
     }
 
     private static String check(String faults, Application application) throws InterruptedException {
