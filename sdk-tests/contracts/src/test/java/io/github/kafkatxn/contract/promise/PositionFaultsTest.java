@@ -116,11 +116,13 @@ class PositionFaultsTest extends PromiseFixture {
         ProcessorEvents events = new ProcessorEvents();
         start(copy(kind, topics).listener(events).consumerProperty("metadata.max.age.ms", 300));
         assertCopied(topics);
-        cluster()
+        // The consumer ignores an answer if its metadata has changed meanwhile, and asks again.
+        FaultRule shorter = cluster()
                 .faults()
                 .on(ApiKey.OFFSET_FOR_LEADER_EPOCH)
                 .topic(topics.in())
                 .fromClients()
+                .everyTime()
                 .changeAnswer(
                         OffsetForLeaderEpochResponseData.class,
                         answer -> answer.topics()
@@ -129,6 +131,7 @@ class PositionFaultsTest extends PromiseFixture {
         int leader = cluster().leader(topics.partition(0));
         cluster().moveLeader(topics.partition(0), (leader + 1) % 3);
         eventually("the event").until(() -> !events.resets().isEmpty());
+        shorter.remove();
         awaitLagZero(topics);
 
         assertThat(events.resets()).containsExactly(new ProcessorEvents.Reset(topics.partition(0), 10, 8));
