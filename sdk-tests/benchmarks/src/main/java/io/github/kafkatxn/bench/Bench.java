@@ -10,9 +10,10 @@ final class Bench {
             Arguments: [ROUNDS] BENCHMARK...
             ROUNDS is from 1 to 99, default 5. Times are for 5 rounds on 2 cores.
 
-            frontier   compares the candidates on one broker, 13 minutes: processor, loop, spring, spring-tuned, streams,
+            frontier   compares the candidates on one broker, 24 minutes: processor, loop, record-loop, spring, spring-tuned, streams,
                        streams-tuned and plain. Name parts of it to run only those:
                        full      records/s in a backlog, 3 minutes
+                       process   time, CPU and memory of a new JVM of 256 MB for a backlog, 9 minutes
                        rate      delay and broker CPU at 50, 2,000 and 20,000 records/s, 8 minutes
                        poison    records/s of the processor with 1 % bad records and a dead-letter topic, 1 minute
                        parallel  records/s of a transform that waits 5 ms, parallelism(100), 1 minute

@@ -9,6 +9,7 @@ import java.util.Map;
 enum Candidate {
     PROCESSOR("processor", "ExactlyOnceProcessor"),
     LOOP("loop", "TransactionalLoop"),
+    RECORD_LOOP("record-loop", "RecordLoop"),
     SPRING_TUNED("spring-tuned", "spring-kafka, tuned"),
     STREAMS_TUNED("streams-tuned", "Kafka Streams, tuned"),
     SPRING("spring", "spring-kafka, defaults"),
@@ -25,10 +26,11 @@ enum Candidate {
         this.title = title;
     }
 
-    private Copy copy(Shape shape) {
+    Copy copy(Shape shape) {
         return switch (this) {
             case PROCESSOR -> ProcessorCopy.withDefaults(shape.values());
             case LOOP -> LoopCopy.withDefaults(shape.values());
+            case RECORD_LOOP -> LoopCopy.oneAtATime(shape.values());
             case SPRING_TUNED -> SpringCopy.tuned(shape, shape.values());
             case STREAMS_TUNED -> StreamsCopy.tuned(shape);
             case SPRING -> SpringCopy.withDefaults(shape.values());

@@ -5,7 +5,7 @@ import java.util.Map;
 
 /** Compares the candidates on one broker. Each line of the report begins with {@code frontier PART}. */
 final class CopyBenchmark {
-    static final List<String> PARTS = List.of("full", "rate", "poison", "parallel");
+    static final List<String> PARTS = List.of("full", "process", "rate", "poison", "parallel");
 
     private static final int RECORDS = 3_000_000;
 
@@ -27,6 +27,7 @@ final class CopyBenchmark {
                         CostChart.update(
                                 CostChart.Column.ONE_BROKER,
                                 compare.backlog(report, part, broker, Shape.SIMPLE, Comparisons.RECORDS));
+                    case "process" -> WholeProcess.compare(report, broker, rounds);
                     case "rate" -> compare.fixedRates(report, part, broker, Shape.SIMPLE, 20_000, 2_000, 50);
                     case "poison" -> poison(broker);
                     default -> parallel(broker);

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.bench;
 
 import io.github.kafkatxn.loop.TransactionalLoop;
+import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
 import java.time.Duration;
 import java.util.List;
@@ -8,6 +9,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.Serde;
+import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.utils.Utils;
 
 /** Copies with {@link TransactionalLoop} and its default settings. A failed transaction fails the benchmark. */
 final class LoopCopy {
@@ -17,24 +20,46 @@ final class LoopCopy {
 
     static <V> Copy withDefaults(Serde<V> values) {
         return (bootstrapServers, group, input, output) -> {
-            ProducerSettings settings = ProducerSettings.builder()
-                    .bootstrapServers(bootstrapServers)
-                    .transactionalId(group)
-                    .build();
-            var loop = TransactionalLoop.builder(settings, ByteArraySerializer::new, values::serializer)
+            var loop = TransactionalLoop.builder(
+                            settings(bootstrapServers, group), ByteArraySerializer::new, values::serializer)
                     .consume(group, List.of(input), ByteArrayDeserializer::new, values::deserializer);
-            BackgroundLoop thread = BackgroundLoop.start(
-                    "loop",
+            return start(
+                    loop,
                     () -> loop.transact(
                                     POLL,
                                     (records, outputs) -> records.forEach(record ->
                                             outputs.send(new ProducerRecord<>(output, record.key(), record.value()))))
                             .orElseThrow());
-            return () -> {
-                try (loop) {
-                    thread.close();
-                }
-            };
+        };
+    }
+
+    static <V> Copy oneAtATime(Serde<V> values) {
+        return (bootstrapServers, group, input, output) -> {
+            Topic<byte[], V> copies = Topic.of(output, Serdes::ByteArray, () -> values);
+            var loop = TransactionalLoop.builder(settings(bootstrapServers, group))
+                    .on(
+                            Topic.of(input, Serdes::ByteArray, () -> values),
+                            (record, outputs) -> outputs.send(copies, record.key(), record.value()))
+                    .consume(group);
+            return start(loop, () -> loop.transact(POLL).orElseThrow());
+        };
+    }
+
+    private static ProducerSettings settings(String bootstrapServers, String group) {
+        return ProducerSettings.builder()
+                .bootstrapServers(bootstrapServers)
+                .transactionalId(group)
+                .build();
+    }
+
+    private static Copy.Running start(AutoCloseable loop, BackgroundLoop.Step call) {
+        BackgroundLoop thread = BackgroundLoop.start("loop", call);
+        return () -> {
+            try {
+                thread.close();
+            } finally {
+                Utils.closeQuietly(loop, "loop");
+            }
         };
     }
 }
