@@ -90,7 +90,7 @@
       <dependency>
         <groupId>com.fasterxml.jackson.jr</groupId>
         <artifactId>jackson-jr-objects</artifactId>
-        <version>2.20.1</version>
+        <version>2.21.7</version>
       </dependency>
       <dependency>
         <groupId>com.zaxxer</groupId>
@@ -351,6 +351,29 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.11.0</version>
+          <executions>
+            <execution>
+              <!-- For the shaded jars. The codecs and kafka-clients lack these texts in their own jars; Netty's has them. -->
+              <id>licence-texts</id>
+              <goals>
+                <goal>unpack</goal>
+              </goals>
+              <phase>none</phase>
+              <configuration>
+                <artifactItems>
+                  <artifactItem>
+                    <groupId>io.netty</groupId>
+                    <artifactId>netty-codec-native-quic</artifactId>
+                    <version>4.2.21.Final</version>
+                    <classifier>linux-x86_64</classifier>
+                    <overWrite>true</overWrite>
+                  </artifactItem>
+                </artifactItems>
+                <includes>**/LICENSE.zstd-jni.txt,**/LICENSE.libdivsufsort.txt,**/LICENSE.snappy.txt,**/LICENSE.protobuf.txt</includes>
+                <outputDirectory>${project.build.outputDirectory}</outputDirectory>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

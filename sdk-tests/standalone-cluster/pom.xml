@@ -307,6 +307,10 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
+            <id>licence-texts</id>
+            <phase>prepare-package</phase>
+          </execution>
+          <execution>
             <id>analyze</id>
             <configuration>
               <!-- It contains the supertype of KafkaConnectionDetails. -->

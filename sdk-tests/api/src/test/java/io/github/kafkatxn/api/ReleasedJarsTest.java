@@ -78,6 +78,10 @@ class ReleasedJarsTest {
                         .containsPattern("BSD.*zstd-jni")
                         .contains("kafka-clients", "slf4j-simple")
                         .doesNotContain("junit");
+                for (String library : List.of("zstd-jni", "libdivsufsort", "snappy", "protobuf")) {
+                    assertThat(Files.readString(jar.getPath("META-INF/license/LICENSE." + library + ".txt")))
+                            .contains("Copyright");
+                }
             }
         }
     }
