@@ -13,6 +13,11 @@ import org.apache.kafka.common.serialization.Serializer;
 final class Clients {
     private Clients() {}
 
+    /** {@return whether the peers need their settings for a {@link WholeProcess}} */
+    static boolean hasSmallHeap() {
+        return Runtime.getRuntime().maxMemory() <= 512 << 20;
+    }
+
     static KafkaProducer<byte[], byte[]> producer(String bootstrapServers, Map<String, Object> properties) {
         return producer(bootstrapServers, properties, new ByteArraySerializer());
     }

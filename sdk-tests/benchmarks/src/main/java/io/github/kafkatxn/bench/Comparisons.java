@@ -78,6 +78,9 @@ final class Comparisons {
                             measured.spread(id, Latency::p99).format(0),
                             measured.spread(id, Latency::brokerCpu).format(0),
                             measured.median(id, Latency::markers));
+                    report.addRatios(
+                            part + " " + rate + " " + id + " p50/spring-tuned",
+                            measured.ratios(id, Candidate.SPRING_TUNED.id, Latency::p50));
                 }
             }
         } finally {

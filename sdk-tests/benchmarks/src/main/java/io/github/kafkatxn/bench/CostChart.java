@@ -29,7 +29,7 @@ final class CostChart {
             """;
 
     private static final Path FOLDER = Path.of("target").toAbsolutePath();
-    private static final List<Candidate> OWN = List.of(Candidate.PROCESSOR, Candidate.LOOP);
+    private static final List<Candidate> OWN = List.of(Candidate.PROCESSOR, Candidate.LOOP, Candidate.RECORD_LOOP);
     private static final List<Candidate> ROWS = Stream.concat(
                     OWN.stream(), Stream.of(Candidate.SPRING_TUNED, Candidate.STREAMS_TUNED, Candidate.PLAIN))
             .toList();

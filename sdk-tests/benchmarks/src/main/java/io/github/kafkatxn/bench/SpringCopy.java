@@ -29,10 +29,18 @@ final class SpringCopy {
     static <V> Copy tuned(Shape shape, Serde<V> values) {
         Map<String, Object> producer = new HashMap<>(Clients.tunedProducer(shape));
         producer.put("linger.ms", 50);
+        // In a small heap, the largest polls cost the collector more than they save in commits.
+        boolean small = Clients.hasSmallHeap();
         return with(
                 values,
                 producer,
-                Map.of("max.poll.records", 100_000, "max.partition.fetch.bytes", 12 << 20, "receive.buffer.bytes", -1));
+                Map.of(
+                        "max.poll.records",
+                        small ? 20_000 : 100_000,
+                        "max.partition.fetch.bytes",
+                        small ? 1 << 20 : 12 << 20,
+                        "receive.buffer.bytes",
+                        -1));
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The commit fails if a record was not sent.
