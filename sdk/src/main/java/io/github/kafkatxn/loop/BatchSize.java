@@ -1,6 +1,7 @@
 package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.client.ClientVersion;
+import io.github.kafkatxn.internal.config.Timeouts;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import java.util.ArrayList;
@@ -11,8 +12,9 @@ import java.util.Set;
 import org.apache.kafka.clients.producer.ProducerConfig;
 
 /**
- * Chooses {@code batch.size}, unless the application has set it. A backlog needs large batches. But the producer
- * reserves a whole batch for each partition, and sends the records one by one if its buffer is too small for that.
+ * Chooses {@code batch.size} and {@code linger.ms}, unless the application has set them. A backlog needs large batches.
+ * But the producer reserves a whole batch for each partition, and sends the records one by one if its buffer is too
+ * small for that.
  */
 final class BatchSize {
     private static final int LARGEST = 256 << 10;
@@ -20,6 +22,9 @@ final class BatchSize {
 
     /** Kafka's default for {@code buffer.memory}. */
     private static final int BUFFER = 32 << 20;
+
+    /** Each commit flushes, so this delays no output. */
+    private static final int LINGER_MILLIS = 50;
 
     private final ProducerSettings given;
     private final Set<String> topics = new HashSet<>();
@@ -62,6 +67,9 @@ final class BatchSize {
 
     private ProducerSettings choose() {
         ProducerSettings.Builder chosen = given.toBuilder().propertyIfAbsent(ProducerConfig.SEND_BUFFER_CONFIG, -1);
+        long room = Timeouts.millis(given.properties(), ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG)
+                - Timeouts.millis(given.properties(), ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG);
+        chosen.propertyIfAbsent(ProducerConfig.LINGER_MS_CONFIG, Math.min(LINGER_MILLIS, room));
         // The application's limits may have no room for larger batches.
         if (!given.properties().containsKey(ProducerConfig.BUFFER_MEMORY_CONFIG)
                 && !given.properties().containsKey(ProducerConfig.MAX_REQUEST_SIZE_CONFIG)) {

@@ -12,12 +12,13 @@ import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnException;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -97,10 +98,13 @@ final class GroupConsumer<K, V> implements ConsumerRebalanceListener {
     /** Polls, and passes the result to the positions. Returns the number of records. */
     int poll(Duration timeout, boolean paused) {
         change(current -> positions.prepare(current, paused, System.nanoTime()));
-        waiting.paused(positions.all().stream()
-                .filter(position -> position.paused)
-                .map(position -> position.partition)
-                .collect(Collectors.toSet()));
+        Set<TopicPartition> held = new HashSet<>();
+        for (PartitionPosition<K, V> position : positions.all()) {
+            if (position.paused) {
+                held.add(position.partition);
+            }
+        }
+        waiting.paused(held);
         try {
             ConsumerRecords<K, V> polled = call(current -> waiting.poll(current, timeout, parts.wakeup::pause));
             positions.polled(polled, System.nanoTime());

@@ -48,12 +48,19 @@ final class GroupOffsets {
         this.firstStarts = GroupStarts.firstStarts(parts, Function.identity());
     }
 
-    /** Sends the offsets of the records, and returns them as they were sent. */
+    /**
+     * Sends the offsets of the records, then waits for the outputs. Returns the offsets as they were sent.
+     *
+     * <p>The first request of a transaction can arrive before the markers of the previous one are written. A broker
+     * holds outputs for 20 ms then, but the producer repeats offsets after 2 ms.
+     */
     Map<TopicPartition, OffsetAndMetadata> addTo(Transaction<?, ?> transaction) {
         Map<TopicPartition, OffsetAndMetadata> offsets = marked(positions.offsets());
         transaction
-                .sendOffsetsToTransaction(offsets, new CurrentMember(), parts.topics.ids())
+                .sendOffsetsWithoutFlush(offsets, new CurrentMember(), parts.topics.ids())
                 .orElseThrow();
+        // An output that failed only in the commit would put the transaction in doubt.
+        transaction.flush().orElseThrow();
         compareTopicIds(transaction, offsets);
         return offsets;
     }

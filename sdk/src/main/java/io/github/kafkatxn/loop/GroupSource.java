@@ -38,6 +38,14 @@ final class GroupSource<K, V> implements Source<K, V> {
     /** The offsets of the records, once the transaction has them. */
     private Map<TopicPartition, OffsetAndMetadata> sent = Map.of();
 
+    private long commitBegan;
+
+    /**
+     * The consumer fetches in advance, so the first poll after a commit has only the records from before that commit.
+     * Until this time, a transaction polls once more for the newer ones, which would otherwise wait for two commits.
+     */
+    private Deadline catchUp = Deadline.in(Duration.ZERO);
+
     private int lastPollSize;
     private @Nullable Suspicion holdOfAll;
 
@@ -125,8 +133,8 @@ final class GroupSource<K, V> implements Source<K, V> {
         }
         try {
             lastPollSize = lastPollSize >= parts.input.maxPollRecords() ? member.poll(Duration.ZERO, false) : 0;
-            if (lastPollSize == 0 && positions.lost().isEmpty() && hasLag()) {
-                lastPollSize = member.poll(deadline.remaining(), false);
+            if (lastPollSize == 0 && positions.lost().isEmpty()) {
+                lastPollSize = awaitFetch(deadline);
             }
         } catch (InvalidOffsetException e) {
             // The next poll reports it again.
@@ -137,6 +145,16 @@ final class GroupSource<K, V> implements Source<K, V> {
             lastPollSize = 0;
         }
         return positions.lost().isEmpty() ? positions.offers().further(limit) : List.of();
+    }
+
+    /** Polls if the running fetch probably has records. Returns their number. */
+    private int awaitFetch(Deadline deadline) {
+        Duration forNewer = catchUp.remaining();
+        catchUp = Deadline.in(Duration.ZERO);
+        if (hasLag()) {
+            return member.poll(deadline.remaining(), false);
+        }
+        return forNewer.isZero() ? 0 : member.poll(deadline.within(forNewer).remaining(), false);
     }
 
     private boolean hasLag() {
@@ -158,12 +176,16 @@ final class GroupSource<K, V> implements Source<K, V> {
                     Action.ABORT_AND_REPLAY,
                     new CommitFailedException("the member has lost the partitions " + lost + " in a rebalance")));
         }
+        commitBegan = System.nanoTime();
         sent = offsets.addTo(transaction);
     }
 
     @Override
     public void committed() {
-        positions.committed(sent, System.nanoTime());
+        long now = System.nanoTime();
+        // A fetch needs one round trip, and a commit three.
+        catchUp = Deadline.in(Duration.ofNanos((now - commitBegan) / 2));
+        positions.committed(sent, now);
         sent = Map.of();
         publishStatus();
     }

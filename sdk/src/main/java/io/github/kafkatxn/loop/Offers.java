@@ -29,12 +29,23 @@ final class Offers<K, V> {
         this.positions = positions;
     }
 
+    // Each poll asks this and the next question. With streams, a new JVM would spend much longer compiling them.
     boolean hasUnsuspected() {
-        return positions.stream().anyMatch(position -> !position.unsuspected(1).isEmpty());
+        for (PartitionPosition<K, V> position : positions) {
+            if (!position.unsuspected(1).isEmpty()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     boolean hasAny(long now) {
-        return hasUnsuspected() || nextSuspect(now).isPresent();
+        for (PartitionPosition<K, V> position : positions) {
+            if (!position.suspected(1, now).isEmpty()) {
+                return true;
+            }
+        }
+        return hasUnsuspected();
     }
 
     private Optional<PartitionPosition<K, V>> nextSuspect(long now) {

@@ -7,6 +7,7 @@ import io.github.kafkatxn.internal.group.OffsetRenewal;
 import io.github.kafkatxn.internal.group.OffsetReset;
 import io.github.kafkatxn.internal.group.PartitionStart;
 import io.github.kafkatxn.loop.PartitionPosition.Stage;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -226,10 +227,13 @@ final class Positions<K, V> {
 
     /** {@return the partitions of the transaction that the member has lost, even if they have come back} */
     List<TopicPartition> lost() {
-        return inTransaction.stream()
-                .filter(position -> position.stage == Stage.LOST)
-                .map(position -> position.partition)
-                .toList();
+        List<TopicPartition> lost = new ArrayList<>();
+        for (PartitionPosition<K, V> position : inTransaction) {
+            if (position.stage == Stage.LOST) {
+                lost.add(position.partition);
+            }
+        }
+        return lost;
     }
 
     /** One of the outputs of the transaction has failed. */

@@ -241,9 +241,9 @@ public final class Transaction<K, V> implements AutoCloseable {
 
     /**
      * As {@link #sendOffsetsToTransaction(Map, Supplier, Map)}, but does not wait for the records first. That saves a
-     * round trip with distant brokers; with near ones it can be slower. {@link #commit} still waits for the records,
-     * and reports their failures. If {@code KafkaProducer} sends the offsets, as with transaction version 1, there is
-     * no difference.
+     * round trip with distant brokers; with near ones it can be slower, unless {@code linger.ms} holds the records
+     * back. {@link #commit} still waits for the records, and reports their failures. If {@code KafkaProducer} sends the
+     * offsets, as with transaction version 1, there is no difference.
      *
      * @param offsets per input partition the offset of the next record to process, with leader epoch
      * @param group returns the present {@code consumer.groupMetadata()}, or empty

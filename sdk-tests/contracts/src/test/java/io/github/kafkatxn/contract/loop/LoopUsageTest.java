@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -78,6 +79,49 @@ class LoopUsageTest extends LoopFixture {
         assertThat(transactions).anyMatch(records -> records > 2);
         cluster.awaitLagZero("g", "in");
         assertThat(outputs()).isEqualTo(values(0, 101));
+    }
+
+    @Test
+    void aTransactionDirectlyAfterACommitPollsOnceMoreForNewerRecords() {
+        start();
+        var loop = loop();
+        copy(loop, 0, 1);
+        cluster.faults().on(ApiKey.END_TXN).everyTime().delayAnswer(Duration.ofMillis(200));
+        produce(1, 2);
+        AtomicInteger next = new AtomicInteger(2);
+        List<Integer> transactions = new ArrayList<>();
+
+        // Each record causes the next one, so the consumer never sees a lag.
+        repeatUntil(
+                () -> transactions.add(loop.transact(FOR_EVER, (records, outputs) -> {
+                            COPY.process(records, outputs);
+                            produce(next.get(), next.incrementAndGet());
+                        })
+                        .orElseThrow()
+                        .inputs()),
+                () -> transactions.contains(2));
+
+        assertThat(transactions).isSubsetOf(1, 2);
+        assertThat(outputs()).isEqualTo(values(0, next.get() - 1));
+    }
+
+    @Test
+    void anOutputThatIsRefusedAfterTheOffsetsAbortsThemWithoutADoubt() {
+        start();
+        var loop = consume(builder(settings("t").property("linger.ms", 10_000)));
+        copy(loop, 0, 1);
+        produce(1, 2);
+        cluster.requests().clear();
+        cluster.faults().on(ApiKey.PRODUCE).once().answerWith(Errors.TRANSACTION_ABORTABLE);
+
+        assertThat(loop.transact(FOR_EVER, COPY).action()).contains(Action.ABORT_AND_REPLAY);
+        assertThat(cluster.state().offsets("g").get(IN).offset()).isEqualTo(1);
+        assertThat(loop.transact(FOR_EVER, COPY).orElseThrow().inputs()).isEqualTo(1);
+
+        assertThat(cluster.requests().on(ApiKey.TXN_OFFSET_COMMIT).list().get(0).number())
+                .isLessThan(cluster.requests().on(ApiKey.PRODUCE).list().get(0).number());
+        assertThat(cluster.requests().on(ApiKey.OFFSET_FETCH).count()).isZero();
+        assertThat(outputs()).isEqualTo(values(0, 2));
     }
 
     @Test
