@@ -146,14 +146,14 @@ public final class PropertyChecks {
      * @param name the name of a property
      */
     public static Optional<String> intendedName(String name) {
+        if (ProducerConfig.configNames().contains(name)
+                || ConsumerConfig.configNames().contains(name)) {
+            return Optional.empty();
+        }
         Set<String> known = new TreeSet<>(ProducerConfig.configNames());
         known.addAll(ConsumerConfig.configNames());
         String letters = letters(name.replaceFirst("^(main\\.consumer|consumer|producer)\\.", ""));
-        return known.contains(name)
-                ? Optional.empty()
-                : known.stream()
-                        .filter(other -> isClose(letters, letters(other)))
-                        .findFirst();
+        return known.stream().filter(other -> isClose(letters, letters(other))).findFirst();
     }
 
     private static String letters(String name) {

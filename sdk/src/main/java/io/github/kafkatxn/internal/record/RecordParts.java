@@ -105,6 +105,10 @@ public final class RecordParts {
         String topic = record.topic();
         int size = RecordSize.of(record);
         boolean isTiny = size < TINY_BYTES;
+        if (size <= alwaysValidBytes && (!isTiny || (large.isEmpty() && topicsWithTinyRecords.contains(topic)))) {
+            // Nearly all records change nothing.
+            return false;
+        }
         boolean isLarge = mayBeTooLarge(size, accepted.getOrDefault(topic, alwaysValidBytes));
         boolean beginsPart = count < mostParts
                 && (isTiny ? large.containsKey(topic) : isLarge && topicsWithTinyRecords.contains(topic));

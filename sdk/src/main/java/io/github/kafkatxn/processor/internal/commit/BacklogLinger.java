@@ -6,8 +6,8 @@ import io.github.kafkatxn.producer.TransactionListener;
 import java.util.function.IntConsumer;
 
 /**
- * Lets one producer wait for full record batches during a backlog. The brokers need much less CPU for them. At lower
- * rates the wait would only delay the outputs. For the commit thread of the producer.
+ * Lets one producer wait for full record batches during a backlog, or in a share group. The brokers need much less CPU
+ * for them. At lower rates the wait would only delay the outputs. For the commit thread of the producer.
  */
 final class BacklogLinger implements TransactionListener, Linger.Listener {
     private static final int BACKLOG_MILLIS = 50;

@@ -67,7 +67,7 @@ final class OutputSender {
     @Nullable
     TxnError sendAll(Transaction<byte[], byte[]> transaction, InputCommits input, LaneProducer producer)
             throws InterruptedException {
-        producer.linger.set(contents.hasBacklog());
+        producer.linger.set(contents.lingers());
         boolean searches = false;
         while (transaction.failure().isEmpty()) {
             SendStep next = shared.awaitStep(contents);

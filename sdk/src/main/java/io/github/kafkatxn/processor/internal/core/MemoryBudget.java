@@ -8,7 +8,13 @@ import java.util.Set;
 final class MemoryBudget {
     private static final int FEWEST_RECORDS = 4_000;
     private static final int MOST_RECORDS = 100_000;
-    private static final int USUAL_RECORD_BYTES = 1_000;
+
+    /**
+     * The heap for each buffered record. With less, the records overflow the survivor space, and the collector needs
+     * three times as long.
+     */
+    private static final int HEAP_PER_RECORD = 20_000;
+
     private static final long MOST_BYTES = 64L << 20;
 
     /** The share of a partition is never smaller, however many partitions there are. */
@@ -28,7 +34,7 @@ final class MemoryBudget {
     MemoryBudget(List<PartitionQueue> partitions, long heap) {
         this.partitions = partitions;
         this.heap = heap;
-        this.maxRecords = (int) Math.max(FEWEST_RECORDS, Math.min(MOST_RECORDS, heap / 10 / USUAL_RECORD_BYTES));
+        this.maxRecords = (int) Math.max(FEWEST_RECORDS, Math.min(MOST_RECORDS, heap / HEAP_PER_RECORD));
     }
 
     /** {@return how many bytes the input records may use} The outputs may use as many. */

@@ -39,7 +39,7 @@ public final class ProducerView extends CoreView {
     public TransactionContents begin(int producer, int timeFactor, long now) {
         TransactionContents transaction = core.pace.begin(producer, timeFactor, core.turns.packing(producer), now);
         transaction.maxBytes = core.quota.step();
-        transaction.hasBacklog = core.memory.records() >= BACKLOG_RECORDS;
+        transaction.lingers = core.memory.records() >= BACKLOG_RECORDS || core.acquisitions.isInUse();
         return transaction;
     }
 

@@ -56,7 +56,7 @@ public final class TransactionContents {
     long acknowledgedBytes;
 
     long inputBytes;
-    boolean hasBacklog;
+    boolean lingers;
     boolean hasSuspects;
     long flushNanos;
     final long timeout;
@@ -76,9 +76,12 @@ public final class TransactionContents {
         return hasSuspects;
     }
 
-    /** {@return whether so many records waited at its beginning that they can fill record batches} */
-    public boolean hasBacklog() {
-        return hasBacklog;
+    /**
+     * {@return whether its outputs should wait for full record batches} A backlog can fill them. In a share group, the
+     * flush follows the last transform at once, so an earlier request would only be one more.
+     */
+    public boolean lingers() {
+        return lingers;
     }
 
     public List<BufferedRecord> records() {

@@ -1,6 +1,8 @@
 package io.github.kafkatxn.processor.internal.shell;
 
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 import org.slf4j.helpers.NOPMDCAdapter;
@@ -11,17 +13,31 @@ public final class LogContext {
     private static final String PARTITION = "kafka.partition";
     private static final String OFFSET = "kafka.offset";
 
+    private static final String[] NUMBERS =
+            IntStream.range(0, 256).mapToObj(Integer::toString).toArray(String[]::new);
+
     private LogContext() {}
 
     /**
      * Names the record until the next call or {@link #clear}. A worker does not clear the MDC between two records,
-     * because that would double the cost. It writes all keys each time, because a transform may clear the MDC.
+     * because that would double the cost. It checks all keys each time, because a transform may clear the MDC.
      */
     public static void set(BufferedRecord record) {
         if (!(MDC.getMDCAdapter() instanceof NOPMDCAdapter)) {
-            MDC.put(TOPIC, record.original().topic());
-            MDC.put(PARTITION, Integer.toString(record.original().partition()));
-            MDC.put(OFFSET, Long.toString(record.original().offset()));
+            ConsumerRecord<?, ?> input = record.original();
+            int partition = input.partition();
+            keep(TOPIC, input.topic());
+            keep(
+                    PARTITION,
+                    partition >= 0 && partition < NUMBERS.length ? NUMBERS[partition] : Integer.toString(partition));
+            MDC.put(OFFSET, Long.toString(input.offset()));
+        }
+    }
+
+    /** Most records have the partition of the one before, and reading the MDC costs less than writing it. */
+    private static void keep(String key, String value) {
+        if (!value.equals(MDC.get(key))) {
+            MDC.put(key, value);
         }
     }
 

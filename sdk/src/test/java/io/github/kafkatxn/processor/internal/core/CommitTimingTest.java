@@ -41,9 +41,17 @@ class CommitTimingTest extends CoreFixture {
     @Test
     void onlyATransactionThatBeginsWithThousandsOfRecordsHasABacklog() {
         add(3_000);
-        assertThat(commit().hasBacklog()).isTrue();
+        assertThat(commit().lingers()).isTrue();
         add(2_000);
-        assertThat(commit().hasBacklog()).isFalse();
+        assertThat(commit().lingers()).isFalse();
+    }
+
+    @Test
+    void aTransactionOfAShareGroupLingersWithFewRecordsToo() {
+        core.input().acquired(List.of(), now);
+        add(10);
+
+        assertThat(commit().lingers()).isTrue();
     }
 
     @Test
