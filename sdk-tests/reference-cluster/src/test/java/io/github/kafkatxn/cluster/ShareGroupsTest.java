@@ -5,6 +5,8 @@ import static io.github.kafkatxn.cluster.ShareClients.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -109,9 +112,17 @@ class ShareGroupsTest {
         try (KafkaShareConsumer<String, String> consumer = ShareClients.explicit(bootstrap, GROUP)) {
             consumer.subscribe(List.of("in"));
             ConsumerRecord<String, String> record = poll(consumer).get(0);
-            clock.advance(Duration.ofSeconds(30));
+            // An open fetch would acquire the record again. While the consumer acknowledges, it has none at that node.
+            FaultRule held =
+                    cluster.faults().on(ApiKey.SHARE_ACKNOWLEDGE).once().hold();
+            CompletableFuture<Void> expiry = CompletableFuture.runAsync(() -> {
+                Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> held.hits() > 0);
+                clock.advance(Duration.ofSeconds(30));
+                held.release();
+            });
             consumer.acknowledge(record, AcknowledgeType.ACCEPT);
             Map<TopicIdPartition, Optional<KafkaException>> results = consumer.commitSync();
+            expiry.join();
             assertThat(results.values())
                     .singleElement()
                     .satisfies(error -> assertThat(error).get().isInstanceOf(InvalidRecordStateException.class));
