@@ -56,7 +56,7 @@ class MemoryBudgetTest extends CoreFixture {
 
     @Test
     void theNumberOfRecordsIsLimitedToo() {
-        poll(ofOtherTopic, 100_000);
+        poll(ofOtherTopic, (int) (HEAP / 20_000));
         assertThat(core.input().fullPartitions(now)).isEmpty();
         assertThat(core.input().fullPartitions(now + millis(2_000))).containsExactly(ofOtherTopic);
 
@@ -129,7 +129,7 @@ class MemoryBudgetTest extends CoreFixture {
     }
 
     @ParameterizedTest
-    @CsvSource({"20000000, 4000", "100000000, 10000"})
+    @CsvSource({"20000000, 4000", "200000000, 10000", "8000000000, 100000"})
     void aLaneWithASmallHeapHoldsFewerRecords(long heap, int records) {
         PartitionQueue queue = new PartitionQueue(empty.partition, null, empty.rules);
         MemoryBudget budget = new MemoryBudget(List.of(queue), heap);
