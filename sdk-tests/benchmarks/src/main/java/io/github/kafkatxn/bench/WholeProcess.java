@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 
 /** A backlog as a deployment meets it: a new JVM with a small heap, from its start to the last commit. */
 record WholeProcess(double seconds, CopyProcess.Usage usage) {
-    private static final List<String> OPTIONS = List.of("-Xmx256m", "-XX:+ExitOnOutOfMemoryError");
+    private static final List<String> OPTIONS = List.of("-Xmx256m", "-XX:+UseG1GC", "-XX:+ExitOnOutOfMemoryError");
     private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(3);
 
     /** With their defaults, the peers would need minutes for each round. */
