@@ -6,8 +6,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 /**
  * The requests that the nodes of a cluster have received from clients and from each other, with their responses.
  *
- * <p>The log keeps the newest 10,000 requests, but not more than 32 MiB. It does not contain requests that a node could
- * not decode, or whose API key or version the node does not support. Thread-safe.
+ * <p>The log keeps the newest 10,000 requests, but not more than 32 MiB. Its responses keep only the newest 32 MiB of
+ * fetched records. It does not contain requests that a node could not decode, or whose API key or version the node does
+ * not support. Thread-safe.
  */
 public interface RequestLog {
 

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A share fetch that waits until records can be acquired or its maximum wait time has passed. */
 final class PendingShareFetch {
+    /** A read copies its bytes, and a member usually acquires only the first few batches of them. */
+    private static final int LARGEST_READ = 1 << 20;
+
     /** The time limit for reading the state of the share partitions from the share coordinators. */
     private static final int LOAD_TIMEOUT_MS = 5_000;
 
@@ -162,7 +165,8 @@ final class PendingShareFetch {
     }
 
     private int maxBytes() {
-        return call.request().maxBytes() / Math.max(1, sharePartitions.size());
+        int ofRequest = call.request().maxBytes() / Math.max(1, sharePartitions.size());
+        return Math.min(ofRequest, Math.max(LARGEST_READ, call.request().minBytes()));
     }
 
     private static PartitionData encode(int partition, ShareAcquiredRecords acquired) {

@@ -10,6 +10,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.apache.kafka.common.protocol.ApiMessage;
 
 /** A request log with a limited size. When it is full, it drops the oldest requests. Thread-safe. */
 final class BoundedRequestLog implements RequestLog {
@@ -17,6 +18,7 @@ final class BoundedRequestLog implements RequestLog {
     private static final long MAX_BYTES = 32L * 1024 * 1024;
 
     private final Deque<RequestLogEntry> entries = new ArrayDeque<>();
+    private final FetchedRecords fetched;
     private final int nodes;
     private final int maxEntries;
     private final long maxBytes;
@@ -32,6 +34,7 @@ final class BoundedRequestLog implements RequestLog {
         this.nodes = nodes;
         this.maxEntries = maxEntries;
         this.maxBytes = maxBytes;
+        this.fetched = new FetchedRecords(maxEntries, maxBytes);
     }
 
     synchronized RequestLogEntry add(ReceivedRequest received, int size) {
@@ -46,7 +49,8 @@ final class BoundedRequestLog implements RequestLog {
         return entry;
     }
 
-    synchronized void notifyWaiters() {
+    synchronized void answered(RequestLogEntry entry, ApiMessage response) {
+        fetched.add(entry, response);
         notifyAll();
     }
 
@@ -80,6 +84,7 @@ final class BoundedRequestLog implements RequestLog {
     @Override
     public synchronized void clear() {
         entries.clear();
+        fetched.clear();
         bytes = 0;
     }
 }

@@ -35,7 +35,11 @@ final class RequestLogEntry implements LoggedRequest {
 
     void setResponse(ApiMessage message) {
         answer = message;
-        log.notifyWaiters();
+        log.answered(this, message);
+    }
+
+    void replaceResponse(ApiMessage smaller) {
+        answer = smaller;
     }
 
     @Override

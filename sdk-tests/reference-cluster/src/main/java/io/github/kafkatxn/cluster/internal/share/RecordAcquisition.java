@@ -202,6 +202,9 @@ final class RecordAcquisition {
                 to += batch.sizeInBytes();
             }
         }
-        return MemoryRecords.readableRecords(bytes.slice(bytes.position() + from, to - from));
+        // A slice would keep all that was read in memory, for as long as the request log has the response.
+        byte[] copy = new byte[to - from];
+        bytes.get(bytes.position() + from, copy);
+        return MemoryRecords.readableRecords(ByteBuffer.wrap(copy));
     }
 }

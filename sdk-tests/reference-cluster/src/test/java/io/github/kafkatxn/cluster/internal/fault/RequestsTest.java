@@ -7,10 +7,14 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.internal.metadata.Controller;
 import io.github.kafkatxn.cluster.internal.wire.MessageFormat;
 import io.github.kafkatxn.cluster.internal.wire.RequestFrame;
+import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.Test;
 
 /** The size limits of the request log, and its queries. */
@@ -37,6 +41,28 @@ class RequestsTest {
         add("t3", 999);
         assertThat(log.list()).hasSize(1);
         assertThat(log.forgotten()).isOne();
+    }
+
+    @Test
+    void onlyTheNewestResponsesKeepTheirRecords() {
+        var partition = new FetchResponseData.PartitionData()
+                .setHighWatermark(7)
+                .setRecords(MemoryRecords.readableRecords(ByteBuffer.allocate(600)));
+        var sent = new FetchResponseData()
+                .setResponses(
+                        List.of(new FetchResponseData.FetchableTopicResponse().setPartitions(List.of(partition))));
+        add("t0", 1).setResponse(sent);
+        add("t1", 1).setResponse(sent);
+
+        assertThat(log.list())
+                .map(each -> ((FetchResponseData) each.answer().orElseThrow())
+                        .responses()
+                        .get(0)
+                        .partitions()
+                        .get(0))
+                .allMatch(each -> each.highWatermark() == 7)
+                .map(each -> each.records().sizeInBytes())
+                .containsExactly(0, 600);
     }
 
     @Test
