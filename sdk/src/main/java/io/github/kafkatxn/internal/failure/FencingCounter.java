@@ -21,11 +21,11 @@ public final class FencingCounter {
     /**
      * Creates a counter.
      *
-     * @param lane number of the lane, or 0 for a loop. The limit grows by one with each lane. With equal limits, one
+     * @param extra raises the limit: by the number of the lane, for example, or by 0 for a loop. With equal limits, one
      *     instance could stop because of one lane, and the other instance at the same time because of another lane
      */
-    public FencingCounter(int lane) {
-        this.max = MAX + lane;
+    public FencingCounter(int extra) {
+        this.max = MAX + extra;
     }
 
     /** The last takeover had another cause: the group had removed the member, and the next owner has fenced it. */

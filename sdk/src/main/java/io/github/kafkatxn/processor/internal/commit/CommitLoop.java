@@ -79,7 +79,7 @@ public final class CommitLoop {
         this.questions = questions;
         this.reports = reports;
         this.rules = new CommitRules(input.evidence(), lane.number, lane.settings.named ? lane.settings.name : null);
-        this.duplicateName = new DuplicateName(rules);
+        this.duplicateName = new DuplicateName(rules, producer.number);
     }
 
     public void run(Runnable onConnected) throws InterruptedException {

@@ -52,7 +52,7 @@ class CommitProtocolTest extends CoreFixture {
         commit();
         poll(queue, 3);
         transformAll();
-        protocol = new CommitProtocol(core.producers(), fill(), RULES, new DuplicateName(RULES));
+        protocol = new CommitProtocol(core.producers(), fill(), RULES, new DuplicateName(RULES, 0));
         expect(new Flushed(now, 1, Duration.ZERO), AddInput.class);
         expect(CommitFact.DONE, Commit.class);
     }

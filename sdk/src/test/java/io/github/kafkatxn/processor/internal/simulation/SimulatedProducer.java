@@ -73,7 +73,7 @@ final class SimulatedProducer {
         this.core = core;
         this.ledger = ledger;
         this.rules = rules;
-        this.duplicateName = new DuplicateName(rules);
+        this.duplicateName = new DuplicateName(rules, number);
         this.client = new SimulatedClient(ledger.lane + "/" + number, world, cluster, ledger);
     }
 
