@@ -18,10 +18,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -46,10 +50,13 @@ class LoopOnApacheKafkaTest extends KafkaFixture {
         ProducerSettings settings = ProducerSettings.builder()
                 .properties(target().clientConfig())
                 .transactionalId(unique("loop"))
+                .property("interceptor.classes", OpenOutputs.class.getName())
                 .listener(new TransactionListener() {
                     @Override
                     public void onOffsets(String transactionalId, OffsetsPath path) {
                         if (fencesNextCommit.getAndSet(false)) {
+                            // The outputs follow the offsets. Only a fencing after them meets the commit.
+                            eventually("the outputs").until(() -> OpenOutputs.COUNT.get() == 0);
                             get(probe().admin()
                                     .fenceProducers(List.of(transactionalId))
                                     .all());
@@ -100,5 +107,27 @@ class LoopOnApacheKafkaTest extends KafkaFixture {
             }
             return copied[0] >= to - from;
         });
+    }
+
+    /** Counts the outputs that no broker has answered. */
+    public static final class OpenOutputs implements ProducerInterceptor<String, String> {
+        static final AtomicInteger COUNT = new AtomicInteger();
+
+        @Override
+        public ProducerRecord<String, String> onSend(ProducerRecord<String, String> record) {
+            COUNT.incrementAndGet();
+            return record;
+        }
+
+        @Override
+        public void onAcknowledgement(RecordMetadata metadata, Exception exception) {
+            COUNT.decrementAndGet();
+        }
+
+        @Override
+        public void configure(Map<String, ?> properties) {}
+
+        @Override
+        public void close() {}
     }
 }
