@@ -1,6 +1,6 @@
 /**
  * Causes faults in a {@link io.github.kafkatxn.cluster.ReferenceCluster} and shows the requests that its nodes have
- * received:
+ * received.
  *
  * <pre>{@code
  * FaultRule lost = cluster.faults().on(ApiKey.END_TXN).transactionalId("orders-0").dropAfterHandling();
