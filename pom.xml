@@ -58,6 +58,8 @@
 
     <!-- Only the profile "checks" lints the Javadoc. -->
     <javadoc.lint.skip>true</javadoc.lint.skip>
+    <!-- The profile "release" sends its bundle only with -DskipUpload=false. -->
+    <skipUpload>true</skipUpload>
     <!-- The JUnit tags that Surefire and Failsafe select. Each of these tags has a profile of its name. -->
     <groups>!(exhaustive | nightly | docker)</groups>
     <all.levels>any() | none()</all.levels>
@@ -280,6 +282,7 @@
               <phase>prepare-package</phase>
               <configuration>
                 <outputDirectory>${project.build.outputDirectory}/META-INF</outputDirectory>
+                <fileTemplate>${maven.multiModuleProjectDirectory}/.mvn/third-party.ftl</fileTemplate>
                 <includedScopes>compile,runtime</includedScopes>
                 <excludedGroups>${project.groupId}</excludedGroups>
                 <failOnMissing>true</failOnMissing>
@@ -379,6 +382,32 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
           <version>3.7.0</version>
+          <executions>
+            <execution>
+              <!-- For the shaded jars. No dependency has these texts, and nobody can correct a published jar. -->
+              <id>licence-texts</id>
+              <goals>
+                <goal>enforce</goal>
+              </goals>
+              <phase>none</phase>
+              <configuration>
+                <skip>${skipUpload}</skip>
+                <rules>
+                  <requireFilesExist>
+                    <files>
+                      <file>src/main/resources/META-INF/license/LICENSE.zstandard.txt</file>
+                      <file>src/main/resources/META-INF/license/LICENSE.lz4.txt</file>
+                      <file>src/main/resources/META-INF/license/LICENSE.xxhash.txt</file>
+                      <file>src/main/resources/META-INF/license/LICENSE.bitshuffle.txt</file>
+                      <file>src/main/resources/META-INF/license/LICENSE.mingw-w64-runtime.txt</file>
+                      <file>src/main/resources/META-INF/license/NOTICE.snappy-java.txt</file>
+                    </files>
+                    <message>An upload needs the licence texts of the codecs. See "Notices" in .github/RELEASING.md.</message>
+                  </requireFilesExist>
+                </rules>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
@@ -810,10 +839,6 @@
       <!-- mvn -B clean deploy -Dpublished -Prelease: the signed bundle for Maven Central, in target/central-publishing -->
       <!-- The BOM has no parent, so sdk/bom/pom.xml repeats a part of this profile. -->
       <id>release</id>
-      <properties>
-        <!-- Only -DskipUpload=false sends the bundle. -->
-        <skipUpload>true</skipUpload>
-      </properties>
       <build>
         <plugins>
           <plugin>
