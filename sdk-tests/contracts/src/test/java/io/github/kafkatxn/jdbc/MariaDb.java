@@ -54,6 +54,9 @@ final class MariaDb implements AutoCloseable {
 
     @Override
     public void close() {
-        process.destroyForcibly().onExit().join();
+        // The shutdown hook calls this again. By then, the id of the process can belong to another one.
+        if (process.isAlive()) {
+            process.destroyForcibly().onExit().join();
+        }
     }
 }

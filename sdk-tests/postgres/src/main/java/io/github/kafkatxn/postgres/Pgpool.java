@@ -83,6 +83,10 @@ public final class Pgpool implements AutoCloseable {
     /** Ends the proxy. After SIGTERM it would wait for its clients, so this method kills its processes. */
     @Override
     public void close() {
+        // The shutdown hook calls this again. By then, the id of the process can belong to another one.
+        if (!process.isAlive()) {
+            return;
+        }
         var children = process.descendants().toList();
         process.destroyForcibly().onExit().join();
         children.forEach(ProcessHandle::destroyForcibly);
