@@ -102,12 +102,23 @@ public abstract class ProcessorRebalanceContract extends ProcessorFixture {
         CountDownLatch rebalanced = new CountDownLatch(1);
 
         start(withLongTimeouts(settings(topics, protocol, events))
+                .consumerProperty("interceptor.classes", PolledOffsets.class.getName())
                 .on(topics.input(), topics.copyHeldAt("0:0005", transforming, rebalanced)));
         await(transforming);
         // With transaction version 1, a commit that overlaps the change of the generation is repeated.
         eventually("the commit of the earlier records").until(() -> events.processed() == 5);
-        start(settings(topics, protocol).on(topics.input(), topics.copy()));
+        // Kafka 3.9 can move the partition to this member.
+        start(settings(topics, protocol)
+                .consumerProperty("interceptor.classes", PolledOffsets.class.getName())
+                .on(topics.input(), topics.copy()));
         eventually("a second member").until(() -> hasTwoMembers(topics, protocol));
+        // The broker knows the generation before the member, which takes it over between two polls.
+        for (int poll = 0; poll < 2; poll++) {
+            long offset = 10 + poll;
+            feed(topics, 0, 1);
+            eventually("a poll of the partition's owner")
+                    .until(() -> PolledOffsets.last(topics.input().name()) >= offset);
+        }
         rebalanced.countDown();
 
         assertExactlyOnce(topics);

@@ -1,0 +1,32 @@
+package io.github.kafkatxn.contract.group;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.clients.consumer.ConsumerInterceptor;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+
+/** Shows how far a consumer has polled a topic with one partition, also while its transform is held. */
+public final class PolledOffsets implements ConsumerInterceptor<byte[], byte[]> {
+    private static final Map<String, Long> LAST = new ConcurrentHashMap<>();
+
+    static long last(String topic) {
+        return LAST.getOrDefault(topic, -1L);
+    }
+
+    @Override
+    public ConsumerRecords<byte[], byte[]> onConsume(ConsumerRecords<byte[], byte[]> records) {
+        records.forEach(record -> LAST.put(record.topic(), record.offset()));
+        return records;
+    }
+
+    @Override
+    public void onCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {}
+
+    @Override
+    public void close() {}
+
+    @Override
+    public void configure(Map<String, ?> configs) {}
+}
