@@ -114,7 +114,7 @@ public abstract class ProcessorRebalanceContract extends ProcessorFixture {
         eventually("a second member").until(() -> hasTwoMembers(topics, protocol));
         // The broker knows the generation before the member, which takes it over between two polls.
         for (int poll = 0; poll < 2; poll++) {
-            long offset = 10 + poll;
+            int offset = 10 + poll;
             feed(topics, 0, 1);
             eventually("a poll of the partition's owner")
                     .until(() -> PolledOffsets.last(topics.input().name()) >= offset);
