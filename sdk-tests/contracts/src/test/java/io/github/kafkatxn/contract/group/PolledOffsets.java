@@ -1,14 +1,12 @@
 package io.github.kafkatxn.contract.group;
 
+import io.github.kafkatxn.contract.support.PassiveInterceptor;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.kafka.clients.consumer.ConsumerInterceptor;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.common.TopicPartition;
 
 /** Shows how far a consumer has polled a topic with one partition, also while its transform is held. */
-public final class PolledOffsets implements ConsumerInterceptor<byte[], byte[]> {
+public final class PolledOffsets extends PassiveInterceptor {
     private static final Map<String, Long> LAST = new ConcurrentHashMap<>();
 
     static long last(String topic) {
@@ -20,13 +18,4 @@ public final class PolledOffsets implements ConsumerInterceptor<byte[], byte[]> 
         records.forEach(record -> LAST.put(record.topic(), record.offset()));
         return records;
     }
-
-    @Override
-    public void onCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {}
-
-    @Override
-    public void close() {}
-
-    @Override
-    public void configure(Map<String, ?> configs) {}
 }

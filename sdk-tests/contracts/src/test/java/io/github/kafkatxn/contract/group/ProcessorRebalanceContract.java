@@ -3,6 +3,7 @@ package io.github.kafkatxn.contract.group;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.contract.support.PassiveInterceptor;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
 import io.github.kafkatxn.contract.support.ProcessorFixture;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
@@ -13,7 +14,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -21,11 +21,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.MemberDescription;
-import org.apache.kafka.clients.consumer.ConsumerInterceptor;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.GroupState;
-import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -73,7 +70,7 @@ public abstract class ProcessorRebalanceContract extends ProcessorFixture {
     }
 
     /** Lets {@code poll} wait when it has received records. */
-    public static final class BlockingInterceptor implements ConsumerInterceptor<byte[], byte[]> {
+    public static final class BlockingInterceptor extends PassiveInterceptor {
         private static final AtomicReference<CountDownLatch> UNTIL = new AtomicReference<>(new CountDownLatch(0));
 
         @Override
@@ -81,15 +78,6 @@ public abstract class ProcessorRebalanceContract extends ProcessorFixture {
             await(Objects.requireNonNull(UNTIL.get()));
             return records;
         }
-
-        @Override
-        public void onCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {}
-
-        @Override
-        public void close() {}
-
-        @Override
-        public void configure(Map<String, ?> configs) {}
     }
 
     @ParameterizedTest

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.ClusterProbe;
+import io.github.kafkatxn.contract.support.PassiveInterceptor;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
 import io.github.kafkatxn.processor.StopReason;
 import java.net.ConnectException;
@@ -19,7 +20,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.RecordsToDelete;
-import org.apache.kafka.clients.consumer.ConsumerInterceptor;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -291,7 +291,7 @@ abstract class PositionsContract extends PromiseFixture {
     }
 
     /** Returns new {@link ConsumerRecords} without positions, and with an empty list for a partition. */
-    public static final class Rebuilding implements ConsumerInterceptor<byte[], byte[]> {
+    public static final class Rebuilding extends PassiveInterceptor {
 
         @Override
         public ConsumerRecords<byte[], byte[]> onConsume(ConsumerRecords<byte[], byte[]> records) {
@@ -302,15 +302,6 @@ abstract class PositionsContract extends PromiseFixture {
             records.partitions().forEach(partition -> all.put(partition, records.records(partition)));
             return new ConsumerRecords<>(all, Map.of());
         }
-
-        @Override
-        public void onCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {}
-
-        @Override
-        public void close() {}
-
-        @Override
-        public void configure(Map<String, ?> configs) {}
     }
 
     private void awaitStartOffsets(Topics topics) {

@@ -7,16 +7,13 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.fault.LoggedRequest;
 import io.github.kafkatxn.contract.support.OnCluster;
+import io.github.kafkatxn.contract.support.PassiveInterceptor;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.consumer.ConsumerInterceptor;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Tag;
@@ -82,7 +79,7 @@ class SessionTest extends PromiseFixture {
         assertThat(HeartbeatIntervals.BY_GROUP).containsEntry(topics.group(), "1000");
     }
 
-    public static final class HeartbeatIntervals implements ConsumerInterceptor<Object, Object> {
+    public static final class HeartbeatIntervals extends PassiveInterceptor {
 
         private static final Map<String, String> BY_GROUP = new ConcurrentHashMap<>();
 
@@ -90,17 +87,6 @@ class SessionTest extends PromiseFixture {
         public void configure(Map<String, ?> configs) {
             BY_GROUP.put(String.valueOf(configs.get("group.id")), String.valueOf(configs.get("heartbeat.interval.ms")));
         }
-
-        @Override
-        public ConsumerRecords<Object, Object> onConsume(ConsumerRecords<Object, Object> records) {
-            return records;
-        }
-
-        @Override
-        public void onCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {}
-
-        @Override
-        public void close() {}
     }
 
     /** The restarted instance begins a rebalance, which waits until the session of the crashed one ends. */

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.Databases;
 import io.github.kafkatxn.contract.support.OnCluster;
+import io.github.kafkatxn.contract.support.PassiveInterceptor;
 import io.github.kafkatxn.contract.support.ProcessorFixture;
 import io.github.kafkatxn.deadletter.DeadLetters;
 import io.github.kafkatxn.deadletter.LetterFilter;
@@ -37,9 +38,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.consumer.ConsumerInterceptor;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.Serdes;
@@ -126,7 +125,7 @@ class NeighbourTopicsTest extends ProcessorFixture {
     }
 
     /** Completes a future during the first poll that returns records. */
-    public static final class FirstPoll implements ConsumerInterceptor<byte[], byte[]> {
+    public static final class FirstPoll extends PassiveInterceptor {
         static final String FUTURE = "first.poll.future";
 
         private CompletableFuture<?> future;
@@ -141,12 +140,6 @@ class NeighbourTopicsTest extends ProcessorFixture {
             future.complete(null);
             return records;
         }
-
-        @Override
-        public void onCommit(Map<TopicPartition, OffsetAndMetadata> offsets) {}
-
-        @Override
-        public void close() {}
     }
 
     private static Duration cpuTimeOfLanes() {
