@@ -2,7 +2,6 @@ package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
-import io.github.kafkatxn.internal.admin.Features;
 import io.github.kafkatxn.internal.admin.ShareGroupCorrection;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Operation;
@@ -14,7 +13,6 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.RetriableException;
-import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,18 +61,9 @@ final class ShareStart {
     }
 
     private void requireTransactionalAcknowledgements() {
-        Features features = admin.features(Deadline.in(CALL_TIMEOUT)).get();
-        int transactions = features.level("transaction.version");
-        String missing = ShareCapability.missing(features.levels().keySet())
-                .orElse(transactions < 2 ? "transaction.version 2 (it is " + transactions + ")" : null);
-        if (missing != null) {
-            throw new LoopFailure(LoopErrors.stop(
-                    Operation.SEND_SHARE_ACKNOWLEDGEMENTS,
-                    new UnsupportedVersionException("the cluster cannot include share acknowledgements in a"
-                            + " transaction (KIP-1289), because it does not have " + missing),
-                    "use a ShareProcessor with a ledger (ledgerTopicPrefix), which is exactly-once on released"
-                            + " brokers."));
-        }
+        ShareCapability.refusal(admin.features(Deadline.in(CALL_TIMEOUT)).get()).ifPresent(refusal -> {
+            throw new LoopFailure(refusal);
+        });
     }
 
     private void configureGroup() {

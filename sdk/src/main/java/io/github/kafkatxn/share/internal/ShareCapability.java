@@ -1,8 +1,15 @@
 package io.github.kafkatxn.share.internal;
 
+import io.github.kafkatxn.internal.admin.Features;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.internal.ErrorBuilder;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
@@ -28,6 +35,28 @@ public final class ShareCapability {
         return features.contains(FEATURE)
                 ? Optional.empty()
                 : Optional.of("the feature " + FEATURE + ", which no released broker has");
+    }
+
+    /**
+     * {@return the reason to stop, if the cluster cannot include acknowledgements in a transaction} Ask before the
+     * first poll, because each start that acquires records uses up one of their deliveries.
+     */
+    public static Optional<TxnError> refusal(Features features) {
+        int transactions = features.level("transaction.version");
+        return missing(features.levels().keySet())
+                .or(() -> transactions < 2
+                        ? Optional.of("transaction.version 2 (it is " + transactions + ")")
+                        : Optional.empty())
+                .map(ShareCapability::lacking);
+    }
+
+    private static TxnError lacking(String missing) {
+        var cause = new UnsupportedVersionException("the cluster cannot include share acknowledgements in a"
+                + " transaction (KIP-1289), because it does not have " + missing);
+        return ErrorBuilder.from(ErrorClassifier.classify(Operation.SEND_SHARE_ACKNOWLEDGEMENTS, cause, Condition.NEW))
+                .nextStep(
+                        "use a ShareProcessor with a ledger (ledgerTopicPrefix), which is exactly-once on released brokers.")
+                .build();
     }
 
     /** {@return what a broker lacks according to its ApiVersions response, or empty if it supports the request} */
