@@ -1,9 +1,10 @@
 package io.github.kafkatxn.jdbc;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.github.kafkatxn.internal.stored.DamagedDataException;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +40,7 @@ record OutboxBatch(String id, String rows, long offset) {
     /** Checks that a position record contains the id of a batch. Otherwise it may be the record of this batch. */
     void requireReadable(ConsumerRecord<byte[], byte[]> position) {
         if (position.value() == null
-                || !ID.matcher(Utils.utf8(position.value())).matches()) {
+                || !ID.matcher(new String(position.value(), UTF_8)).matches()) {
             throw damaged(
                     "the position record at offset " + position.offset() + " of " + position.topic() + "-"
                             + position.partition(),

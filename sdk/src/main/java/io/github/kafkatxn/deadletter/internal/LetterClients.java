@@ -3,6 +3,7 @@ package io.github.kafkatxn.deadletter.internal;
 import io.github.kafkatxn.deadletter.DeadLettersException.Kind;
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.client.Closing;
 import io.github.kafkatxn.internal.client.Polls;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.wire.Deadline;
@@ -32,7 +33,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /** The admin client and the consumers of one call. Each wait ends after the timeout. For one thread. */
@@ -204,7 +204,7 @@ final class LetterClients implements AutoCloseable {
     @Override
     public void close() {
         for (KafkaConsumer<byte[], byte[]> client : idle) {
-            Utils.closeQuietly(() -> client.close(CloseOptions.timeout(Duration.ZERO)), "consumer");
+            Closing.quietly(() -> client.close(CloseOptions.timeout(Duration.ZERO)), "consumer");
         }
         admin.close();
     }

@@ -1,5 +1,7 @@
 package io.github.kafkatxn.internal.config;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -9,17 +11,20 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
-import org.apache.kafka.common.utils.Utils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Finds mistakes in the properties of a client that Kafka reports late or not at all. */
 public final class PropertyChecks {
     private static final Logger LOG = LoggerFactory.getLogger(PropertyChecks.class);
+    /** A host and a port. Kafka's clients also accept a listener name before them, and brackets around the host. */
+    private static final Pattern ADDRESS = Pattern.compile("([\\w.%-]*://)?\\[?[\\w.%:-]*]?:0*(?<port>\\d{1,5})");
+
     private static final int MAX_PORT = 65_535;
     private static final int MAX_CLIENT_ID_BYTES = 32_000;
     private static final Pattern TOPIC_NAME = Pattern.compile("(?!\\.{1,2}$)[\\w.-]{1,249}");
@@ -40,7 +45,9 @@ public final class PropertyChecks {
      * @throws IllegalArgumentException if the id is too long
      */
     public static void checkClientId(Map<String, Object> properties) {
-        int bytes = Utils.utf8Length(String.valueOf(properties.get(CommonClientConfigs.CLIENT_ID_CONFIG)));
+        int bytes = String.valueOf(properties.get(CommonClientConfigs.CLIENT_ID_CONFIG))
+                .getBytes(UTF_8)
+                .length;
         if (bytes > MAX_CLIENT_ID_BYTES) {
             // The advice leaves room for suffixes, because this method also checks the id of each lane and producer.
             throw new IllegalArgumentException("client.id is too long (" + bytes + " bytes). Use at most 30000 bytes");
@@ -113,12 +120,8 @@ public final class PropertyChecks {
     }
 
     private static boolean hasPort(String server) {
-        try {
-            Integer port = Utils.getPort(server);
-            return port != null && port <= MAX_PORT;
-        } catch (NumberFormatException e) {
-            return false;
-        }
+        Matcher address = ADDRESS.matcher(server);
+        return address.matches() && Integer.parseInt(address.group("port")) <= MAX_PORT;
     }
 
     /**

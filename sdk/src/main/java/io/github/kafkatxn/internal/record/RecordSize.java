@@ -1,10 +1,11 @@
 package io.github.kafkatxn.internal.record;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.util.Map;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Header;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /** Calculates the size of an uncompressed record batch with only one record. */
@@ -48,7 +49,7 @@ public final class RecordSize {
 
     /** {@return the size of a header in bytes} */
     public static int of(Header header) {
-        int name = Utils.utf8Length(header.key());
+        int name = header.key().getBytes(UTF_8).length;
         return varint(name) + name + field(header.value());
     }
 

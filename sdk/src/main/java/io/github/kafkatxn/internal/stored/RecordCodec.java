@@ -1,13 +1,13 @@
 package io.github.kafkatxn.internal.stored;
 
 import static io.github.kafkatxn.internal.stored.FieldReader.ABSENT;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Header;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /** Converts a serialized record to the bytes that a database stores, and back. Later versions must read this format. */
@@ -23,11 +23,11 @@ public final class RecordCodec {
      */
     public static byte[] encode(ProducerRecord<byte[], byte[]> record) {
         List<byte @Nullable []> fields = new ArrayList<>();
-        fields.add(Utils.utf8(record.topic()));
+        fields.add(record.topic().getBytes(UTF_8));
         fields.add(record.key());
         fields.add(record.value());
         for (Header header : record.headers()) {
-            fields.add(Utils.utf8(header.key()));
+            fields.add(header.key().getBytes(UTF_8));
             fields.add(header.value());
         }
         int size = Byte.BYTES + Integer.BYTES + Long.BYTES;

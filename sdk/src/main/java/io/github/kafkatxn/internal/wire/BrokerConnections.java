@@ -1,6 +1,7 @@
 package io.github.kafkatxn.internal.wire;
 
 import io.github.kafkatxn.internal.client.ClientCompatibility;
+import io.github.kafkatxn.internal.client.Closing;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -24,7 +25,6 @@ import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,7 +92,7 @@ public final class BrokerConnections {
                     metrics,
                     clientId);
         } catch (OutOfMemoryError noThread) {
-            Utils.closeQuietly(client, "network client");
+            Closing.quietly(client, "network client");
             metrics.close();
             throw noThread;
         }

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.internal.wire;
 
+import io.github.kafkatxn.internal.client.Closing;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -16,7 +17,6 @@ import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.DisconnectException;
 import org.apache.kafka.common.requests.MetadataResponse;
 import org.apache.kafka.common.utils.Time;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -168,7 +168,7 @@ final class NetworkLoop implements Runnable {
         try {
             clientClosed = true;
             failAll(producerClosed());
-            Utils.closeQuietly(client, "network client");
+            Closing.quietly(client, "network client");
         } finally {
             clientLock.unlock();
         }

@@ -1,12 +1,13 @@
 package io.github.kafkatxn.producer.internal;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.utils.Utils;
 
 /**
  * Splits offsets into parts for one request each. A group coordinator stores the offsets of a request as one batch of
@@ -36,9 +37,9 @@ public final class OffsetParts {
         int size = 0;
         for (Map.Entry<TopicPartition, OffsetAndMetadata> each : offsets.entrySet()) {
             int bytes = RECORD_BYTES
-                    + Utils.utf8Length(group)
+                    + group.getBytes(UTF_8).length
                     + each.getKey().topic().length()
-                    + Utils.utf8Length(each.getValue().metadata());
+                    + each.getValue().metadata().getBytes(UTF_8).length;
             if (size + bytes > MAX_BYTES && !part.isEmpty()) {
                 parts.add(part);
                 part = new HashMap<>();

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.share.internal;
 
 import io.github.kafkatxn.internal.client.ClientCompatibility;
+import io.github.kafkatxn.internal.client.Closing;
 import io.github.kafkatxn.internal.wire.Deadline;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,7 +25,6 @@ import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.NetworkReceive;
 import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.utils.Utils;
 
 /**
  * Connections to partition leaders for {@link TxnShareAcknowledge}. The network client of kafka-clients cannot send
@@ -232,7 +232,7 @@ final class LeaderConnections {
     private void closeConnections() {
         if (!closed) {
             closed = true;
-            Utils.closeQuietly(selector, "selector");
+            Closing.quietly(selector, "selector");
             metrics.close();
         }
     }

@@ -15,7 +15,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Deserializer;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,7 +127,9 @@ final class PollLimit {
                 return DISCARDED;
             }
             full = !ofKeys && bytes > limit;
-            return Utils.toArray(data);
+            byte[] copy = new byte[data.remaining()];
+            data.get(data.position(), copy);
+            return copy;
         }
     }
 }

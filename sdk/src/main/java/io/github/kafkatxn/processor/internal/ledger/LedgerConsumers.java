@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.ledger;
 
+import io.github.kafkatxn.internal.client.Closing;
 import io.github.kafkatxn.internal.client.RenewingClient;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.config.ClientCreationException;
@@ -13,7 +14,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.apache.kafka.common.utils.Utils;
 
 /** Creates and closes the consumers of ledger topics. They have no group, and read only from leaders. */
 final class LedgerConsumers {
@@ -26,8 +26,8 @@ final class LedgerConsumers {
                 "the consumer " + clientId,
                 () -> create(settings, clientId, level, wait),
                 consumer -> consumer.metrics().values(),
-                (consumer, timeout) -> Utils.closeQuietly(
-                        () -> consumer.close(CloseOptions.timeout(timeout)), "consumer of a ledger"));
+                (consumer, timeout) ->
+                        Closing.quietly(() -> consumer.close(CloseOptions.timeout(timeout)), "consumer of a ledger"));
     }
 
     /** Takes only the connection settings of the application, so neither its interceptors nor {@code client.rack}. */

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.transform;
 
+import io.github.kafkatxn.internal.client.Closing;
 import io.github.kafkatxn.internal.failure.SerdeException;
 import io.github.kafkatxn.internal.record.RecordData;
 import io.github.kafkatxn.processor.Topic;
@@ -16,7 +17,6 @@ import org.apache.kafka.common.serialization.ListDeserializer;
 import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.Serializer;
-import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /** The serdes of topics, created when they are first needed. Not thread-safe. */
@@ -125,8 +125,8 @@ public final class TopicSerdes implements AutoCloseable {
         }
 
         void close() {
-            Utils.closeQuietly(key, "key serde");
-            Utils.closeQuietly(value, "value serde");
+            Closing.quietly(key, "key serde");
+            Closing.quietly(value, "value serde");
         }
     }
 
@@ -174,8 +174,8 @@ public final class TopicSerdes implements AutoCloseable {
             configure(value, false);
             return new OfTopic<>(topic, key, value);
         } catch (Exception e) {
-            Utils.closeQuietly(key, "key serde");
-            Utils.closeQuietly(value, "value serde");
+            Closing.quietly(key, "key serde");
+            Closing.quietly(value, "value serde");
             throw SerdeException.of(topic.toString(), owner, e);
         }
     }
