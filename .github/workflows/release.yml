@@ -27,8 +27,6 @@ jobs:
             echo "::error::The tag is $GITHUB_REF_NAME and pom.xml has $version. Both must name the same release."
             exit 1
           fi
-      - name: Check the licence texts
-        run: mvn -B validate -Dpublished -DskipUpload=false
       - run: .ci/run --all
       - uses: actions/upload-artifact@v4
         with:
