@@ -31,6 +31,7 @@ final class MigrationCode {
         try (var processor = ExactlyOnceProcessor.builder("localhost:9092", "payments")
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
                 .deadLetterTopic("orders-dead")
+                .maxDeadLettersInARow(10)
                 .build()) {
             StopReason reason = processor.run();
             if (!reason.isRequested()) {
@@ -46,6 +47,7 @@ final class MigrationCode {
         var processor = ExactlyOnceProcessor.builder("localhost:9092", "payments")
                 .on(tenants, (order, outputs) -> outputs.send(PAYMENTS, order.topic(), toPayment(order.value())))
                 .deadLetterTopic("orders-dead")
+                .maxDeadLettersInARow(10)
                 .build();
         return processor;
     }

@@ -60,6 +60,7 @@ final class ReadmeCode {
         var processor = ShareProcessor.builder("localhost:9092", "workers")
                 .on(JOBS, (job, outputs) -> outputs.send(RESULTS, job.key(), work(job.value())))
                 .deadLetterTopic("jobs-dead")
+                .maxDeadLettersInARow(10)
                 .ledgerTopicPrefix("workers-ledger-")
                 .build();
         processor.createTopics(Duration.ofSeconds(30));
@@ -74,7 +75,8 @@ final class ReadmeCode {
     static ProcessorBuilder<ExactlyOnceProcessor> builder() {
         var builder = ExactlyOnceProcessor.builder("localhost:9092", "payments")
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
-                .deadLetterTopic("orders-dead");
+                .deadLetterTopic("orders-dead")
+                .maxDeadLettersInARow(10);
         return builder;
     }
 

@@ -9,6 +9,7 @@
  * ExactlyOnceProcessor processor = ExactlyOnceProcessor.builder("localhost:9092", "payments")
  *         .on(orders, (order, outputs) -> outputs.send(payments, order.key(), "paid " + order.value()))
  *         .deadLetterTopic("orders-dead")
+ *         .maxDeadLettersInARow(10)
  *         .build();
  * processor.start();
  * }</pre>

@@ -68,7 +68,8 @@ class SchemaRegistryGuideTest {
                 .on(INVOICES, transform)
                 .retryTopic("invoices-retry", Duration.ofSeconds(1))
                 .replayTopic("invoices-replay")
-                .deadLetterTopic("invoices-dead");
+                .deadLetterTopic("invoices-dead")
+                .maxDeadLettersInARow(10);
         return builder.maxAttempts(1)
                 .hook(new RecordHook() {
                     @Override

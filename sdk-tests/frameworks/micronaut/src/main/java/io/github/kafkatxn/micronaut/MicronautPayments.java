@@ -29,6 +29,7 @@ class MicronautPayments implements HealthIndicator {
         processor = ExactlyOnceProcessor.builder(servers, "payments")
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), "paid " + order.value()))
                 .deadLetterTopic("orders-dead")
+                .maxDeadLettersInARow(10)
                 .build();
     }
 

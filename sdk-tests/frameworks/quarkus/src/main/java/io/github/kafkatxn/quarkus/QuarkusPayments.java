@@ -28,6 +28,7 @@ class QuarkusPayments implements HealthCheck {
         processor = ExactlyOnceProcessor.builder(servers, "payments")
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), "paid " + order.value()))
                 .deadLetterTopic("orders-dead")
+                .maxDeadLettersInARow(10)
                 .build();
     }
 
