@@ -13,20 +13,27 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 import java.util.function.Supplier;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
 
 /** Serves {@code /health} and {@code /metrics} on a thread of its own. */
 final class Monitoring implements AutoCloseable {
     private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
+    private static final int BROKER_TIMEOUT_MS = 5_000;
 
     private final HttpServer server;
-    private volatile Instant lastSuccess = Instant.MIN;
+    private final Admin admin;
 
     Monitoring(Properties properties, Supplier<List<PartitionStatus>> status, Supplier<String> meters)
             throws IOException {
-        String host = properties.getProperty("monitoring.host", "localhost").trim();
-        int port = Integer.parseInt(
-                properties.getProperty("monitoring.port", "8080").trim());
-        server = HttpServer.create(new InetSocketAddress(host, port), 0);
+        String host = properties.getProperty("monitoring.host", "localhost");
+        String port = properties.getProperty("monitoring.port", "8080");
+        try {
+            server = HttpServer.create(new InetSocketAddress(host, Integer.parseInt(port)), 0);
+        } catch (IOException | IllegalArgumentException e) {
+            throw new IOException("Cannot listen at monitoring.host=" + host + " and monitoring.port=" + port, e);
+        }
+        admin = Admin.create(properties);
         server.createContext("/metrics", exchange -> respond(exchange, 200, meters.get()));
         server.createContext("/health", exchange -> {
             List<String> problems = problems(status.get());
@@ -35,28 +42,35 @@ final class Monitoring implements AutoCloseable {
         server.start();
     }
 
-    void called(boolean success) {
-        if (success) {
-            lastSuccess = Instant.now();
-        }
-    }
-
     /** Leaves out the text of a failure, because it can quote a record. */
     private List<String> problems(List<PartitionStatus> partitions) {
         Instant limit = Instant.now().minus(LONGEST_WAIT);
         List<String> problems = new ArrayList<>();
-        if (lastSuccess.isBefore(limit)) {
-            problems.add("no call of the loop has succeeded in the last minute");
+        if (!brokersAnswer()) {
+            problems.add("the brokers do not answer");
         }
         for (PartitionStatus partition : partitions) {
             var wait = partition.waiting();
-            if (wait != null
-                    && wait.reason() != WaitReason.PAUSED
-                    && wait.since().isBefore(limit)) {
+            if (wait == null || wait.reason() == WaitReason.PAUSED) {
+                continue;
+            }
+            // Many orders in a row have failed, probably because the deployment is broken.
+            boolean broken = wait.reason() == WaitReason.TOO_MANY_DEAD_LETTERS;
+            if (broken || wait.since().isBefore(limit)) {
                 problems.add(partition.partition() + " waits at offset " + wait.offset() + ": " + wait.reason());
             }
         }
         return problems;
+    }
+
+    /** Without brokers, no record arrives, so no partition has to wait. */
+    private boolean brokersAnswer() {
+        var cluster = admin.describeCluster(new DescribeClusterOptions().timeoutMs(BROKER_TIMEOUT_MS));
+        return cluster.nodes()
+                .toCompletionStage()
+                .handle((nodes, failure) -> failure == null)
+                .toCompletableFuture()
+                .join();
     }
 
     private static void respond(HttpExchange exchange, int status, String text) throws IOException {
@@ -74,6 +88,7 @@ final class Monitoring implements AutoCloseable {
 
     @Override
     public void close() {
+        admin.close(Duration.ZERO);
         server.stop(0);
     }
 }

@@ -1,104 +1,62 @@
 package quickstart.service;
 
-import io.github.kafkatxn.loop.RecordLoop;
-import io.github.kafkatxn.loop.TransactionalLoop;
 import io.github.kafkatxn.metrics.TransactionMetrics;
-import io.github.kafkatxn.producer.ProducerSettings;
-import io.github.kafkatxn.result.TxnException;
+import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.RecordTransform;
+import io.github.kafkatxn.processor.StopReason;
 import io.github.resilience4j.core.IntervalFunction;
-import io.github.resilience4j.retry.RetryConfig;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Properties;
-import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.errors.InterruptException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import quickstart.service.Transfers.Order;
 
-/** A service to copy: a loop with a properties file, dead letters, meters, a health check and a clean stop. */
+/** A service to copy: a processor with a properties file, dead letters, replays, meters and a health check. */
 public final class TransferService implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(TransferService.class);
-
-    /** How the producer repeats an init, a commit or an abort within its call timeout. */
-    private static final RetryConfig RETRY = RetryConfig.custom()
-            .maxAttempts(20)
-            .intervalFunction(IntervalFunction.ofExponentialRandomBackoff(50, 2, 0.5, 2_000))
-            .build();
+    /** The waits between the attempts of an order, in milliseconds. */
+    private static final IntervalFunction BACKOFF = IntervalFunction.ofExponentialRandomBackoff(50, 2, 0.5, 2_000);
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final TransactionMetrics metrics = TransactionMetrics.create(registry);
-    private final RecordLoop loop;
+    final ExactlyOnceProcessor processor;
     final Monitoring monitoring;
-    private volatile boolean running = true;
 
     public static void main(String[] args) throws IOException {
         if (args.length != 2 || !Files.isRegularFile(Path.of(args[0]))) {
             System.err.println("Arguments: PROPERTIES_FILE INSTANCE. Give each running instance its own name.");
             System.exit(2);
         }
-        var closed = new CompletableFuture<Void>();
-        try (var service = new TransferService(read(Path.of(args[0])), args[1])) {
-            Runtime.getRuntime().addShutdownHook(new Thread(() -> {
-                service.stop();
-                closed.join(); // Without a clean close, the group would wait for this member's session to expire.
-            }));
-            service.run();
-        } finally {
-            closed.complete(null);
+        StopReason reason;
+        try (var service = new TransferService(PropertiesFile.read(Path.of(args[0])), args[1], Transfers::book)) {
+            reason = service.processor.run(); // until Ctrl-C or SIGTERM
+        }
+        if (!reason.isRequested()) {
+            System.err.println(reason); // A person must change what the reason names.
+            System.exit(1);
         }
     }
 
-    static Properties read(Path file) throws IOException {
-        var properties = new Properties();
-        try (var reader = Files.newBufferedReader(file)) {
-            properties.load(reader);
-        }
-        return properties;
-    }
-
-    TransferService(Properties properties, String instance) throws IOException {
-        var settings = ProducerSettings.builder()
-                .properties(properties)
-                .transactionalId("transfers-" + instance)
-                .retry(RETRY)
-                .listener(metrics)
-                .build();
-        loop = TransactionalLoop.builder(settings)
-                .consumerProperties(properties)
-                .on(Transfers.ORDERS, Transfers::book)
+    TransferService(Properties properties, String instance, RecordTransform<String, Order> transform)
+            throws IOException {
+        var builder = ExactlyOnceProcessor.builder(properties.getProperty("bootstrap.servers"), "transfers")
+                .instance(instance)
+                .on(Transfers.ORDERS, transform)
+                .backoff(BACKOFF)
                 .deadLetterTopic("orders-dead")
-                .consume("transfers");
-        monitoring = new Monitoring(properties, loop::status, registry::scrape);
-    }
-
-    /** Returns after {@link #stop}. Throws a {@link TxnException} if a person must change something. */
-    void run() {
-        while (running) {
-            try {
-                var result = loop.transact(Duration.ofSeconds(1));
-                result.error().ifPresent(error -> LOG.warn(error.message()));
-                monitoring.called(result.isSuccess());
-            } catch (TxnException | InterruptException end) {
-                throw end; // The last result was STOP, or the thread is interrupted.
-            } catch (RuntimeException bug) {
-                LOG.error("The transform has failed. Its partition waits, and the others continue", bug);
-            }
-        }
-    }
-
-    /** Any thread may call this. The loop finishes one record, and commits. */
-    void stop() {
-        running = false;
-        loop.wakeup();
+                .maxDeadLettersInARow(10)
+                .replayTopic("transfers-replays") // Other groups that read the orders do not see a replay.
+                .listener(metrics);
+        properties.forEach((name, value) -> builder.clientProperty(name.toString(), value));
+        processor = builder.build();
+        processor.createTopics(); // for dead letters and replays, if they are missing
+        monitoring = new Monitoring(properties, processor::status, registry::scrape);
     }
 
     @Override
     public void close() {
-        loop.close();
+        processor.close();
         metrics.close();
         monitoring.close();
     }

@@ -1,4 +1,4 @@
-/** A complete service with a loop. It needs no class of the package {@code quickstart}. */
+/** A complete service with a processor. It needs no class of the package {@code quickstart}. */
 @NullMarked
 package quickstart.service;
 

@@ -1,45 +1,46 @@
 package quickstart.service;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.deadletter.LetterFilter;
+import io.github.kafkatxn.processor.RecordTransform;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 @WithKafka
 class TransferServiceTest {
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
+
     @Test
-    void eachOrderIsBookedOnceOrIsADeadLetter(ReferenceCluster kafka) throws IOException {
-        kafka.createTopics("orders", "debits", "credits", "orders-dead");
+    void eachOrderIsBookedOnceOrIsADeadLetter(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("orders", "debits", "credits");
         kafka.produce("orders", "order-1", "{\"from\": \"A-1\", \"to\": \"B-1\", \"cents\": 100}");
         kafka.produce("orders", "order-2", "no JSON");
         kafka.produce("orders", "order-3", "{\"from\": \"A-3\", \"cents\": 300}");
         kafka.produce("orders", "order-4", "{\"from\": \"A-4\", \"to\": \"B-4\", \"cents\": 400}");
         kafka.faults().on(ApiKey.PRODUCE).topic("credits").once().answerWith(Errors.TRANSACTION_ABORTABLE);
         kafka.faults().on(ApiKey.END_TXN).onCall(2).closeAfterHandling(); // the commit after the abort
-        var properties = TransferService.read(Path.of("service.properties"));
-        properties.setProperty("bootstrap.servers", kafka.bootstrapServers());
-        properties.setProperty("monitoring.port", "0");
 
-        try (var service = new TransferService(properties, "0")) {
-            var running = CompletableFuture.runAsync(service::run);
-            try {
-                kafka.awaitLagZero("transfers", "orders");
-            } finally {
-                service.stop();
-                running.join();
-            }
-            assertEquals("UP", get(service, "/health"));
+        try (var service = start(kafka, Transfers::book)) {
+            kafka.awaitLagZero("transfers", "orders");
+            assertEquals("200 UP", get(service, "/health"));
+            service.processor.close(); // The meters follow the commit.
             assertTrue(get(service, "/metrics").contains("kafka_txn_dead_letters_records_total 2.0"));
         }
 
@@ -49,15 +50,61 @@ class TransferServiceTest {
         kafka.faults().verifyUsed();
     }
 
+    @Test
+    void aBrokenDeploymentIsUnhealthyAndItsReplaysStayOutOfTheInput(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("orders", "debits", "credits");
+        List<String> accounts = IntStream.range(10, 60).mapToObj(n -> "A-" + n).toList();
+        accounts.forEach(
+                from -> kafka.produce("orders", from, "{\"from\": \"" + from + "\", \"to\": \"B\", \"cents\": 1}"));
+
+        try (var broken = start(kafka, (order, outputs) -> {
+            throw new IllegalStateException("a bug");
+        })) {
+            await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
+                String health = get(broken, "/health");
+                assertTrue(health.matches("503 orders-0 waits at offset \\d+: TOO_MANY_DEAD_LETTERS"), health);
+                assertFalse(keys(kafka, "orders-dead").isEmpty());
+            });
+        }
+        try (var repaired = start(kafka, Transfers::book)) {
+            kafka.awaitLagZero("transfers", "orders");
+            repaired.processor.deadLetters().build().replay(LetterFilter.all());
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> keys(kafka, "debits").size() >= accounts.size());
+            assertEquals("200 UP", get(repaired, "/health"));
+        }
+
+        assertEquals(accounts, keys(kafka, "debits").stream().sorted().toList());
+        assertEquals(accounts, keys(kafka, "orders"));
+    }
+
+    @Test
+    void silentBrokersAreUnhealthy(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("orders", "debits", "credits");
+        try (var service = start(kafka, Transfers::book)) {
+            var silence = kafka.faults().onAny().everyTime().hold();
+            assertEquals("503 the brokers do not answer", get(service, "/health"));
+            silence.remove();
+        }
+    }
+
+    private static TransferService start(ReferenceCluster kafka, RecordTransform<String, Transfers.Order> transform)
+            throws IOException {
+        var properties = PropertiesFile.read(Path.of("service.properties"));
+        properties.setProperty("bootstrap.servers", kafka.bootstrapServers());
+        properties.setProperty("monitoring.port", "0");
+        var service = new TransferService(properties, "0", transform);
+        service.processor.start();
+        return service;
+    }
+
     private static List<String> keys(ReferenceCluster kafka, String topic) {
         return kafka.records(topic).stream().map(TopicRecord::key).toList();
     }
 
-    private static String get(TransferService service, String path) throws IOException {
-        try (var body = URI.create("http://localhost:" + service.monitoring.port() + path)
-                .toURL()
-                .openStream()) {
-            return new String(body.readAllBytes(), StandardCharsets.UTF_8);
-        }
+    private static String get(TransferService service, String path) throws Exception {
+        var uri = URI.create("http://localhost:" + service.monitoring.port() + path);
+        var response = HTTP.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString());
+        return response.statusCode() + " " + response.body();
     }
 }

@@ -28,7 +28,7 @@ class ReadmeTest {
 
     /** The classes whose code the guides quote. */
     private static final Pattern CODE = Pattern.compile("(ReadmeCode|MigrationCode|InDoubtCommitTest|Transfers"
-            + "|LoopApp|ListApp|TransferService|TransfersTest|Numbering|SingleCallsApp|ShareApp|ProcessorApp|LoopAppTest"
+            + "|LoopApp|ListApp|TransferService|TransferLoopTest|TransfersTest|Numbering|SingleCallsApp|ShareApp|ProcessorApp|LoopAppTest"
             + "|Bank|LocalKafka|OrderController|PaymentsApplication|SerdesContract|DatabaseTest"
             + "|AgentApplication|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|Payments|PaymentsCheckTest"
             + "|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
