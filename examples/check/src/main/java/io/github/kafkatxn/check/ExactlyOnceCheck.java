@@ -10,6 +10,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,7 @@ public final class ExactlyOnceCheck {
     private final String group;
     private final List<String> outputTopics;
     private final List<Workload.Input> inputs = new ArrayList<>();
+    private final List<Function<Workload, String>> expectations = new ArrayList<>();
     private BiFunction<String, byte[], String> describeValue = (topic, value) -> Workload.describe(value);
     private Duration lateBy = Duration.ofSeconds(5);
     private Pattern only = Pattern.compile(System.getProperty("check.only", ".*"));
@@ -44,6 +46,20 @@ public final class ExactlyOnceCheck {
     public ExactlyOnceCheck input(
             String topic, byte @Nullable [] key, byte @Nullable [] value, Map<String, byte[]> headers) {
         inputs.add(new Workload.Input(topic, key, value, headers));
+        return this;
+    }
+
+    /** Adds an output that a run without a fault must commit. State all outputs, in any order, or none. */
+    public ExactlyOnceCheck expect(String topic, String key, String value) {
+        return expect(topic, key.getBytes(StandardCharsets.UTF_8), value.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Adds an expected output of any format. {@link #compareValuesBy} applies to expected values too. */
+    public ExactlyOnceCheck expect(String topic, byte @Nullable [] key, byte @Nullable [] value) {
+        if (!outputTopics.contains(topic)) {
+            throw new IllegalArgumentException(topic + " is not one of the output topics " + outputTopics);
+        }
+        expectations.add(workload -> workload.expectedOutput(topic, key, value));
         return this;
     }
 
@@ -80,10 +96,16 @@ public final class ExactlyOnceCheck {
                     "The check needs at least " + Workload.STAGES + " inputs, but has " + inputs.size());
         }
         Workload workload = new Workload(group, List.copyOf(inputs), outputTopics, describeValue, lateBy);
+        List<String> expected =
+                expectations.stream().map(output -> output.apply(workload)).toList();
         var pool =
                 new ThreadPoolExecutor(PARALLEL_RUNS, PARALLEL_RUNS, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
         try {
-            return new Search(scenario -> pool.submit(() -> Run.play(application, workload, scenario)), only, progress)
+            return new Search(
+                            scenario -> pool.submit(() -> Run.play(application, workload, scenario)),
+                            expected,
+                            only,
+                            progress)
                     .verdict();
         } finally {
             // The started runs end by themselves, so that they leave no client behind.

@@ -6,7 +6,8 @@ import java.util.function.BooleanSupplier;
 /**
  * One instance of an application.
  *
- * @param name stays the same after a restart; use it in the transactional id
+ * @param name stays the same after a restart; use it in a transactional id that belongs to the instance, but not in one
+ *     that belongs to a partition
  * @param producerConfig the properties that each producer must have
  * @param consumerConfig the properties that each consumer must have
  * @param running becomes false when the instance must stop

@@ -1,6 +1,5 @@
 package io.github.kafkatxn.check;
 
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -21,12 +20,5 @@ record Outcome(List<String> outputs, End end, boolean faultHappened, List<Scenar
 
     boolean isFinished() {
         return end == End.FINISHED || end == End.FINISHED_AFTER_RESTART;
-    }
-
-    /** {@return the outputs that this run has more often than the other one} */
-    List<String> without(Outcome other) {
-        List<String> rest = new ArrayList<>(outputs);
-        other.outputs.forEach(rest::remove);
-        return rest;
     }
 }

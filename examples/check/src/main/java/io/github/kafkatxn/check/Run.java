@@ -76,10 +76,7 @@ final class Run {
             long from = story.now();
             FaultRule rule = target != null && target.stage() == stage ? plan(target) : null;
             BooleanSupplier hit = () -> rule != null && rule.hits() > 0;
-            write(stage);
-            if (stage == 1) {
-                startFirst(hit);
-            }
+            feed(workload.stage(stage), hit);
             if (target != null && rule != null) {
                 await(STEP, () -> hit.getAsBoolean() || isFinished());
                 happened = hit.getAsBoolean();
@@ -104,9 +101,22 @@ final class Run {
         return new Outcome(workload.outputs(kafka), end, happened, requests, story.tell());
     }
 
-    private void write(int stage) {
-        List<Workload.Input> inputs = workload.stage(stage);
+    /** Starts the application after its first inputs have arrived. */
+    private void feed(List<Workload.Input> inputs, BooleanSupplier hit)
+            throws InterruptedException, UndecidedException {
+        int size = scenario.kind() == Scenario.Kind.SMALL_POLLS ? 1 : inputs.size();
+        for (int from = 0; from < inputs.size(); from += size) {
+            if (from > 0) {
+                settle();
+            }
+            write(inputs.subList(from, from + size));
+            if (started.isEmpty()) {
+                startFirst(hit);
+            }
+        }
+    }
 
+    private void write(List<Workload.Input> inputs) {
         story.add(inputs.size() == 1 ? "1 input arrives." : inputs.size() + " inputs arrive.");
         inputs.forEach(input -> kafka.produce(input.topic(), input.key(), input.value(), input.headers()));
     }

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 record Scenario(Kind kind, @Nullable Request request) {
     static final Scenario CLEAN = new Scenario(Kind.CLEAN, null);
+    static final Scenario SMALL_POLLS = new Scenario(Kind.SMALL_POLLS, null);
 
     /** The requests that get faults, each with an error that a broker can return for it. */
     private static final Map<ApiKey, Errors> ERRORS = Map.of(
@@ -32,6 +33,8 @@ record Scenario(Kind kind, @Nullable Request request) {
 
     enum Kind {
         CLEAN,
+        /** Has no fault. The inputs arrive one by one, because an application can override {@code max.poll.records}. */
+        SMALL_POLLS,
         ABORTED_INPUT,
         ERROR,
         LOST_RESPONSE,

@@ -15,13 +15,16 @@ import java.util.stream.Collectors;
 /** Chooses the scenarios, and compares their outcomes with that of a clean run. */
 final class Search {
     private final Function<Scenario, Future<Outcome>> play;
+    private final List<String> expected;
     private final Pattern only;
     private final Consumer<String> progress;
     private final List<String> missed = new ArrayList<>();
+    private List<String> cleanOutputs = List.of();
     private int faults;
 
-    Search(Function<Scenario, Future<Outcome>> play, Pattern only, Consumer<String> progress) {
+    Search(Function<Scenario, Future<Outcome>> play, List<String> expected, Pattern only, Consumer<String> progress) {
         this.play = play;
+        this.expected = expected;
         this.only = only;
         this.progress = progress;
     }
@@ -37,41 +40,47 @@ final class Search {
     }
 
     private Verdict result(Verdict.Kind kind, String explanation) {
-        return new Verdict(kind, explanation, faults, List.copyOf(missed));
+        return new Verdict(kind, explanation, faults, List.copyOf(missed), cleanOutputs);
     }
 
     private Optional<String> counterexample() throws InterruptedException, UndecidedException {
         progress.accept("Two runs without a fault");
         Future<Outcome> second = play.apply(Scenario.CLEAN);
         Outcome clean = await(Scenario.CLEAN, play.apply(Scenario.CLEAN));
+        cleanOutputs = clean.outputs();
         Outcome again = await(Scenario.CLEAN, second);
         Set<Scenario.Request> requests = new LinkedHashSet<>();
         for (Outcome outcome : List.of(clean, again)) {
             if (outcome.end() == Outcome.End.OUTPUTS_WITHOUT_OFFSETS) {
+                cleanOutputs = outcome.outputs();
                 return Optional.of("A restart commits more outputs, but no further offsets. This needs no fault."
-                        + outcome.story() + list("Output", outcome.outputs()));
+                        + outcome.story());
             }
             requireFinished(Scenario.CLEAN, outcome);
             requests.addAll(outcome.requests());
         }
-        if (!clean.outputs().equals(again.outputs())) {
+        if (!cleanOutputs.equals(again.outputs())) {
             throw new UndecidedException(
                     "Two runs without a fault differ. Leave out times and random ids with compareValuesBy."
-                            + list("Only in the first", clean.without(again))
-                            + list("Only in the second", again.without(clean)));
+                            + " Outputs must not depend on the size of a poll either."
+                            + list("Only in the first", without(cleanOutputs, again.outputs()))
+                            + list("Only in the second", without(again.outputs(), cleanOutputs)));
         }
-        if (clean.outputs().isEmpty()) {
+        if (cleanOutputs.isEmpty()) {
             throw new UndecidedException("A run without a fault has no outputs. Check the names of the output topics.");
         }
-        return tryFaults(
-                clean,
-                Scenario.all(requests).stream()
-                        .filter(scenario -> only.matcher(scenario.name()).matches())
-                        .toList());
+        String unexpected =
+                list("Lost", without(expected, cleanOutputs)) + list("Extra", without(cleanOutputs, expected));
+        if (!expected.isEmpty() && !unexpected.isEmpty()) {
+            requireSameOutputsWithSmallPolls();
+            return Optional.of("A run without a fault does not commit the expected outputs." + unexpected);
+        }
+        return tryFaults(Scenario.all(requests).stream()
+                .filter(scenario -> only.matcher(scenario.name()).matches())
+                .toList());
     }
 
-    private Optional<String> tryFaults(Outcome clean, List<Scenario> scenarios)
-            throws InterruptedException, UndecidedException {
+    private Optional<String> tryFaults(List<Scenario> scenarios) throws InterruptedException, UndecidedException {
         String stall = null;
         List<Future<Outcome>> runs = scenarios.stream().map(play).toList();
         for (Scenario scenario : scenarios) {
@@ -85,17 +94,20 @@ final class Search {
                         + ", inputs wait until a restart. If the application has skipped them, a later input in their partition would lose them."
                         + outcome.story();
             }
-            List<String> extra = outcome.without(clean);
+            List<String> extra = without(outcome.outputs(), cleanOutputs);
             if (extra.isEmpty()) {
                 requireFinished(scenario, outcome);
             }
-            String differences = list(outcome.isFinished() ? "Lost" : "Not yet written", clean.without(outcome))
-                    + list("Extra", extra);
+            String differences =
+                    list(outcome.isFinished() ? "Lost" : "Not yet written", without(cleanOutputs, outcome.outputs()))
+                            + list("Extra", extra);
             if (!differences.isEmpty()) {
                 if (!outcome.faultHappened()) {
                     throw new UndecidedException("The run " + scenario.name()
                             + " differs, although its fault never happened." + outcome.story() + differences);
                 }
+                runs.forEach(run -> run.cancel(false)); // Otherwise the next run would wait for all of them.
+                requireSameOutputsWithSmallPolls();
                 return Optional.of("A fault changes the committed outputs." + outcome.story() + differences
                         + "\nRepeat it with -Dcheck.only=" + scenario.name());
             }
@@ -107,6 +119,18 @@ final class Search {
             throw new UndecidedException("No fault that matches " + only + " has happened.");
         }
         return Optional.empty();
+    }
+
+    /** A fault changes the sizes of polls. If that alone changes the outputs, a difference proves nothing. */
+    private void requireSameOutputsWithSmallPolls() throws InterruptedException, UndecidedException {
+        progress.accept("A run without a fault, with one input in each poll");
+        Outcome small = await(Scenario.SMALL_POLLS, play.apply(Scenario.SMALL_POLLS));
+        requireFinished(Scenario.SMALL_POLLS, small);
+        if (!small.outputs().equals(cleanOutputs)) {
+            throw new UndecidedException("The outputs depend on the size of a poll, or on the order between partitions."
+                    + list("Only with larger polls", without(cleanOutputs, small.outputs()))
+                    + list("Only with one input in each poll", without(small.outputs(), cleanOutputs)));
+        }
     }
 
     private static void requireFinished(Scenario scenario, Outcome outcome) throws UndecidedException {
@@ -127,6 +151,13 @@ final class Search {
             }
             throw new IllegalStateException("The run " + scenario.name() + " has failed", e);
         }
+    }
+
+    /** {@return the outputs that the first list has more often than the second} */
+    private static List<String> without(List<String> outputs, List<String> others) {
+        List<String> rest = new ArrayList<>(outputs);
+        others.forEach(rest::remove);
+        return rest;
     }
 
     private static String list(String label, List<String> outputs) {

@@ -8,8 +8,9 @@ import java.util.List;
  * @param explanation the counterexample, or why the check cannot decide
  * @param faults the number of runs with a planned fault, up to the first one that did not pass
  * @param missed the names of the runs whose fault never happened, because the application did not send the request
+ * @param cleanOutputs the committed outputs of a run without a fault, sorted; empty if that run has no result
  */
-public record Verdict(Kind kind, String explanation, int faults, List<String> missed) {
+public record Verdict(Kind kind, String explanation, int faults, List<String> missed, List<String> cleanOutputs) {
     /** Only {@code PASSED} should pass a test. */
     public enum Kind {
         PASSED,
@@ -20,6 +21,10 @@ public record Verdict(Kind kind, String explanation, int faults, List<String> mi
     @Override
     public String toString() {
         return kind + ": " + explanation + "\nFaults tried: " + faults + ". Never happened: " + missed.size()
-                + (missed.isEmpty() ? "." : " " + missed + ".");
+                + (missed.isEmpty() ? "." : " " + missed + ".")
+                + (cleanOutputs.isEmpty()
+                        ? ""
+                        : "\nOutputs without a fault: " + cleanOutputs.size() + "\n  "
+                                + String.join("\n  ", cleanOutputs));
     }
 }

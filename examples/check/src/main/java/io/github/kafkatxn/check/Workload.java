@@ -63,9 +63,19 @@ record Workload(
     List<String> outputs(ReferenceCluster kafka) {
         return outputTopics.stream()
                 .flatMap(topic -> kafka.records(topic, (unused, key) -> describe(key), describeValue).stream()
-                        .map(output -> output.key() + " = " + output.value() + " in " + topic))
+                        .map(output -> line(topic, output.key(), output.value())))
                 .sorted()
                 .toList();
+    }
+
+    /** {@return the text that {@link #outputs} has for such a record} */
+    String expectedOutput(String topic, byte @Nullable [] key, byte @Nullable [] value) {
+        return line(
+                topic, key == null ? null : describe(key), value == null ? null : describeValue.apply(topic, value));
+    }
+
+    private static String line(String topic, @Nullable String key, @Nullable String value) {
+        return key + " = " + value + " in " + topic;
     }
 
     /** {@return quoted text, or hexadecimal digits} Different bytes never look equal. */

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.check;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -8,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -95,6 +98,33 @@ class OtherApplicationsTest {
         assertThat(check("ERROR:stage2:PRODUCE:1", application)).startsWith("PASSED");
     }
 
+    @Test
+    void anOutputThatEachRunDropsIsFoundIfItIsExpected() throws InterruptedException {
+        var check = new ExactlyOnceCheck("group", "out");
+        List.of("1", "2", "3")
+                .forEach(value -> check.input("in", "key", value).expect("out", null, value.getBytes(UTF_8)));
+
+        Verdict verdict = check.run(pollLoop(
+                inputs -> inputs.filter(input -> !input.value().equals("2")).map(OtherApplicationsTest::copy),
+                consumer -> consumer.subscribe(List.of("in"))));
+
+        assertThat(verdict.kind()).as("%s", verdict).isEqualTo(Verdict.Kind.NOT_EXACTLY_ONCE);
+        assertThat(verdict.explanation()).endsWith("expected outputs.\nLost: null = \"2\" in out");
+    }
+
+    @Test
+    void aCountForEachPollIsNotAccused() throws InterruptedException {
+        var check = new ExactlyOnceCheck("group", "out");
+        List.of("1", "2", "3", "4")
+                .forEach(value -> check.input("in", "key", value).expect("out", "count", "1"));
+
+        Verdict verdict = check.run(pollLoop(
+                inputs -> Stream.of(new ProducerRecord<>("out", "count", Long.toString(inputs.count()))),
+                consumer -> consumer.subscribe(List.of("in"))));
+
+        assertThat(verdict.toString()).startsWith("UNDECIDED").contains("Only with larger polls: \"count\" = \"2\"");
+    }
+
     private static String check(String faults, Application application) throws InterruptedException {
         var check = new ExactlyOnceCheck("group", "out", "middle").only(faults);
         List.of("1", "2", "3").forEach(value -> check.input("in", "key", value));
@@ -113,6 +143,12 @@ class OtherApplicationsTest {
     private static Application loop(
             Function<ConsumerRecord<String, String>, ProducerRecord<String, String>> transform,
             Consumer<KafkaConsumer<String, String>> begin) {
+        return pollLoop(inputs -> inputs.map(transform), begin);
+    }
+
+    private static Application pollLoop(
+            Function<Stream<ConsumerRecord<String, String>>, Stream<ProducerRecord<String, String>>> transform,
+            Consumer<KafkaConsumer<String, String>> begin) {
         return instance -> {
             Map<String, Object> writing = new HashMap<>(instance.producerConfig());
             writing.put("transactional.id", instance.name());
@@ -127,8 +163,10 @@ class OtherApplicationsTest {
                     var inputs = consumer.poll(Duration.ofMillis(100));
                     if (!inputs.isEmpty()) {
                         producer.beginTransaction();
-                        for (var input : inputs) {
-                            producer.send(transform.apply(input)).get();
+                        for (var output : transform
+                                .apply(StreamSupport.stream(inputs.spliterator(), false))
+                                .toList()) {
+                            producer.send(output).get();
                         }
                         producer.sendOffsetsToTransaction(inputs.nextOffsets(), consumer.groupMetadata());
                         producer.commitTransaction();

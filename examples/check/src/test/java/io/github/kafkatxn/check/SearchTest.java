@@ -54,12 +54,41 @@ class SearchTest {
                 .isEqualTo(Verdict.Kind.UNDECIDED);
     }
 
+    @Test
+    void aVerdictShowsTheCleanOutputs() throws InterruptedException {
+        assertThat(withZombie(CLEAN).toString()).startsWith("PASSED").endsWith("Outputs without a fault: 2\n  x\n  y");
+    }
+
+    @Test
+    void theCleanRunMustHaveEachExpectedOutputAsOftenAsStated() throws InterruptedException {
+        assertThat(verdict(".*", scenario -> CLEAN, "y", "x").kind()).isEqualTo(Verdict.Kind.PASSED);
+        assertThat(verdict(".*", scenario -> CLEAN, "x", "x").toString())
+                .startsWith("NOT_EXACTLY_ONCE")
+                .contains("Lost: x", "Extra: y");
+    }
+
+    @Test
+    void outputsThatDependOnThePollsAreNotBlamed() throws InterruptedException {
+        Function<Scenario, Outcome> play =
+                scenario -> scenario.equals(Scenario.CLEAN) ? CLEAN : outcome(Outcome.End.FINISHED, true, "z");
+
+        assertThat(List.of(verdict(".*", play), verdict(".*", play, "z")))
+                .allSatisfy(verdict -> assertThat(verdict.toString())
+                        .startsWith("UNDECIDED")
+                        .contains("Only with one input in each poll: z"));
+    }
+
     private static Verdict withZombie(Outcome outcome) throws InterruptedException {
         return verdict(".*", scenario -> scenario.kind() == Scenario.Kind.ZOMBIE ? outcome : CLEAN);
     }
 
-    private static Verdict verdict(String only, Function<Scenario, Outcome> play) throws InterruptedException {
-        return new Search(play.andThen(CompletableFuture::completedFuture), Pattern.compile(only), line -> {})
+    private static Verdict verdict(String only, Function<Scenario, Outcome> play, String... expected)
+            throws InterruptedException {
+        return new Search(
+                        play.andThen(CompletableFuture::completedFuture),
+                        List.of(expected),
+                        Pattern.compile(only),
+                        line -> {})
                 .verdict();
     }
 
