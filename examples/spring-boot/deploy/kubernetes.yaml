@@ -46,11 +46,12 @@ spec:
               port: management
             periodSeconds: 2
             failureThreshold: 60
-          # Liveness ignores the processor, because a failed processor needs a change by a person, not a restart.
+          # A FAILED processor fails this probe, so the pod restarts until the cause is gone. An outage does not fail it.
           livenessProbe:
             httpGet:
               path: /actuator/health/liveness
               port: management
+            failureThreshold: 9 # 90 s, so that Prometheus sees the failure before the restart
           # Readiness includes the processor, so a rollout stops if the new version cannot start it.
           readinessProbe:
             httpGet:

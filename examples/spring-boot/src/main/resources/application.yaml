@@ -25,5 +25,10 @@ management:
     health:
       show-details: always
       group.readiness.include: readinessState, kafkaTxn
+      group.liveness:
+        include: livenessState, kafkaTxn
+        status.http-mapping:
+          down: 503 # a FAILED processor needs a restart
+          out-of-service: 200 # a STARTING processor waits for the brokers or a topic
 
 logging.level.org.apache.kafka: warn

@@ -279,7 +279,7 @@ abstract class PaymentsContract {
         }
     }
 
-    private static ConfigurableApplicationContext start(String... arguments) {
+    static ConfigurableApplicationContext start(String... arguments) {
         Stream<String> forTests = Stream.of(
                 "--server.port=0",
                 "--management.server.port=0",

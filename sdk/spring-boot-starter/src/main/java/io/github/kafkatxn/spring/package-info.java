@@ -10,7 +10,8 @@
  * }
  * </pre>
  *
- * <p>{@link io.github.kafkatxn.spring.KafkaTxnProperties} has the properties. The bean
+ * <p>Name its group with {@code kafka-txn.processors.payments.group-id=payments}.
+ * {@link io.github.kafkatxn.spring.KafkaTxnProperties} has the properties. The bean
  * {@link io.github.kafkatxn.spring.Processors} controls the processors, and
  * {@link io.github.kafkatxn.spring.OutboxTemplate} sends records from a {@code @Transactional} method. The page
  * {@code reference/spring-boot.md} of the manual has the rules for transactions, JPA and health checks.

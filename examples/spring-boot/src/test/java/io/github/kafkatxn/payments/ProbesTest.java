@@ -1,0 +1,67 @@
+package io.github.kafkatxn.payments;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.spring.ManagedProcessor;
+import io.github.kafkatxn.spring.ProcessorStatus.State;
+import io.github.kafkatxn.spring.Processors;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.context.ApplicationContext;
+
+/** The answers to the probes of {@code deploy/kubernetes.yaml}. */
+@WithKafka
+@Tag("exhaustive")
+class ProbesTest {
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+    @Test
+    void onlyAFailedProcessorFailsTheLiveness(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("payments", "notifications", "orders-dead");
+        try (var application = PaymentsContract.start("--spring.kafka.bootstrap-servers=" + kafka.bootstrapServers())) {
+            assertProbes(application, State.STARTING, 200, 503);
+
+            kafka.createTopics("orders");
+            assertProbes(application, State.RUNNING, 200, 200);
+
+            processor(application).pause();
+            assertProbes(application, State.PAUSED, 200, 200);
+
+            kafka.faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().answerWith(Errors.INVALID_TRANSACTION_TIMEOUT);
+            processor(application).restart();
+            assertProbes(application, State.FAILED, 503, 503);
+        }
+    }
+
+    private static void assertProbes(ApplicationContext application, State state, int liveness, int readiness)
+            throws Exception {
+        await().atMost(Duration.ofSeconds(60)).until(processor(application)::status, status -> status.state() == state);
+        assertThat(probe(application, "liveness"))
+                .as("liveness while %s", state)
+                .isEqualTo(liveness);
+        assertThat(probe(application, "readiness"))
+                .as("readiness while %s", state)
+                .isEqualTo(readiness);
+    }
+
+    private static ManagedProcessor processor(ApplicationContext application) {
+        return application.getBean(Processors.class).get("payments");
+    }
+
+    private static int probe(ApplicationContext application, String group) throws Exception {
+        String port = application.getEnvironment().getProperty("local.management.port");
+        URI uri = URI.create("http://127.0.0.1:" + port + "/actuator/health/" + group);
+        return HTTP.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.discarding())
+                .statusCode();
+    }
+}
