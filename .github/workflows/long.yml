@@ -21,7 +21,7 @@ jobs:
             run: .ci/check-skips mvn -B -Pdocker -pl sdk-tests/contracts,sdk/spring-boot-starter -am verify
           - name: Java 21
             java: 21
-            run: .ci/check-skips mvn -B verify
+            run: .ci/check-skips mvn -B verify -DtotalsOnly=false
           - name: simulations of the core, the ledger and the loop
             run: >-
               mvn -B -pl sdk -am test -Dsurefire.failIfNoSpecifiedTests=false
@@ -29,9 +29,9 @@ jobs:
               -Dsimulation.core.seed="$SEED" -Dsimulation.core.steps=50000000 -Dledger.seed="$SEED" -Dledger.seeds=100000
               -Dsimulation.loop.seed="$SEED" -Dsimulation.loop.seeds=20000
           - name: simulations of the cluster and the processors
-            run: mvn -B -Psimulation -pl sdk-tests/contracts -am test
+            run: mvn -B -Psimulation -pl sdk-tests/contracts -am test -DtotalsOnly=false
           - name: differential tests
-            run: mvn -B -Pdifferential -pl sdk-tests/reference-cluster -am test
+            run: mvn -B -Pdifferential -pl sdk-tests/reference-cluster -am test -DtotalsOnly=false
           - name: all clients
             run: mvn -B -Pall-clients -pl sdk-tests/standalone-cluster -am verify
     env:

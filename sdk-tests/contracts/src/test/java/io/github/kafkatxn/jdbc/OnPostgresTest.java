@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The contract on PostgreSQL and Apache Kafka, and restarts of both. */
 @SuppressWarnings("NullAway.Init")
+@Tag("exhaustive")
 class OnPostgresTest extends DatabaseContract {
     private static Postgres postgres;
     private static ApacheKafka kafka;
@@ -191,7 +192,6 @@ class OnPostgresTest extends DatabaseContract {
 
     /** The driver ignores the interrupt for longer than the processor accepts from other transforms. */
     @Test
-    @Tag("exhaustive")
     void aStatementThatWaitsLongerThanTheTransformTimeoutDoesNotStopTheProcessor() throws Exception {
         AtomicBoolean first = new AtomicBoolean(true);
         shop.order("a");
@@ -236,7 +236,6 @@ class OnPostgresTest extends DatabaseContract {
     }
 
     @Test
-    @Tag("exhaustive")
     void theDatabaseAndTheBrokerRestartWhileRecordsAreApplied() throws Exception {
         List<String> orders = Shop.numbered("order", 900);
         shop.order(0, orders);
@@ -262,7 +261,6 @@ class OnPostgresTest extends DatabaseContract {
     }
 
     @Test
-    @Tag("exhaustive")
     void aLockTimeoutAfterTheTransformTimeoutCountsAsAFailedAttempt() throws Exception {
         try (Connection other = shop.pool.getConnection()) {
             other.setAutoCommit(false);
