@@ -165,6 +165,7 @@ class OutagesTest {
         "429, true",
         "500, true",
         "503, true",
+        "403, false",
         "404, false",
         "409, false",
         "422, false"

@@ -18,7 +18,9 @@ final class LoopbackRegistry implements AutoCloseable {
     /** How the registry treats a request. */
     enum Mode {
         WORKS,
+        ANSWERS_403,
         ANSWERS_503,
+        ANSWERS_WITH_A_WEB_PAGE,
         CLOSES_CONNECTION
     }
 
@@ -43,8 +45,11 @@ final class LoopbackRegistry implements AutoCloseable {
                 Mode current = mode;
                 if (current == Mode.ANSWERS_503) {
                     exchange.sendResponseHeaders(503, -1);
-                } else if (current == Mode.WORKS) {
-                    byte[] body = json.getBytes(StandardCharsets.UTF_8);
+                } else if (current == Mode.ANSWERS_403) {
+                    exchange.sendResponseHeaders(403, -1);
+                } else if (current != Mode.CLOSES_CONNECTION) {
+                    byte[] body = (current == Mode.WORKS ? json : "<html>Maintenance</html>")
+                            .getBytes(StandardCharsets.UTF_8);
                     exchange.getResponseHeaders().add("Content-Type", "application/json");
                     exchange.sendResponseHeaders(200, body.length);
                     exchange.getResponseBody().write(body);

@@ -1,23 +1,30 @@
 package io.github.kafkatxn.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.core.JsonParseException;
 import io.apicurio.registry.serde.avro.AvroKafkaSerializer;
 import io.apicurio.registry.serde.avro.AvroSerde;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.deadletter.LetterFilter;
+import io.github.kafkatxn.internal.failure.ParseErrors;
+import io.github.kafkatxn.loop.TransactionalLoop;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.RecordTransform;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.Topic;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.spring.LoopbackRegistry.Mode;
 import io.github.kafkatxn.tracing.RecordHook;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -111,7 +118,7 @@ class SchemaRegistryGuideTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"ANSWERS_503", "CLOSES_CONNECTION"})
+    @EnumSource(names = {"ANSWERS_403", "ANSWERS_503", "CLOSES_CONNECTION"})
     void aRecordWaitsWhileItsSerdesCannotReachTheRegistry(Mode failure) throws Exception {
         AtomicBoolean deserialized = new AtomicBoolean();
         produce(1);
@@ -132,6 +139,48 @@ class SchemaRegistryGuideTest {
             eventually(() -> !values("paid").isEmpty());
         }
         assertThat(values("paid")).isEqualTo(values("invoices"));
+    }
+
+    @Test
+    void aRecordOfALoopWaitsWhileTheRegistryDeniesAccess() throws Exception {
+        produce(1);
+        registry.mode = Mode.ANSWERS_403;
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers(kafka.bootstrapServers())
+                .transactionalId("billing")
+                .property("apicurio.registry.url", registry.url())
+                .property("apicurio.registry.auto-register", true)
+                .build();
+        try (var loop = TransactionalLoop.builder(settings)
+                .on(INVOICES, (invoice, outputs) -> outputs.send(PAID, invoice.key(), invoice.value()))
+                .deadLetterTopic("invoices-dead")
+                .consume("billing")) {
+            Callable<Optional<Action>> transact =
+                    () -> loop.transact(Duration.ofMillis(100)).action();
+            var calls = await().atMost(Duration.ofSeconds(90)).pollInSameThread();
+            assertThat(calls.until(
+                            transact,
+                            action -> action.isPresent()
+                                    || !values("invoices-dead").isEmpty()))
+                    .contains(Action.RETRY_CALL);
+
+            registry.mode = Mode.WORKS;
+            calls.until(transact, action -> !values("paid").isEmpty());
+        }
+        assertThat(values("paid")).isEqualTo(values("invoices"));
+        assertThat(values("invoices-dead")).isEmpty();
+    }
+
+    @Test
+    void aWebPageInsteadOfTheSchemaIsNoParseErrorOfTheRecord() {
+        registry.mode = Mode.ANSWERS_WITH_A_WEB_PAGE;
+        try (var serde = new AvroSerde<GenericRecord>()) {
+            serde.configure(Map.of("apicurio.registry.url", registry.url()), false);
+
+            assertThatThrownBy(() -> serde.deserializer().deserialize("invoices", new byte[] {0, 0, 0, 0, 7, 2}))
+                    .hasRootCauseInstanceOf(JsonParseException.class)
+                    .matches(ParseErrors::hasOtherIoException);
+        }
     }
 
     /** With one attempt allowed, only an outage lets the processor repeat the record. */

@@ -70,6 +70,11 @@ public final class Causes {
                 .collect(Collectors.joining("", withoutStackTrace(text), ""));
     }
 
+    /** {@return the class of each stack frame, beginning with the one that has created the exception} */
+    static Stream<String> callers(Throwable exception) {
+        return Stream.of(exception.getStackTrace()).map(StackTraceElement::getClassName);
+    }
+
     /** {@return whether the exception has one of these classes, or a subclass} For libraries that may be absent. */
     public static boolean isInstance(Throwable exception, Set<String> classNames) {
         return Stream.<Class<?>>iterate(exception.getClass(), Objects::nonNull, Class::getSuperclass)

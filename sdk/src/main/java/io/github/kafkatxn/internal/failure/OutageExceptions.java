@@ -7,7 +7,6 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.apache.kafka.common.errors.DisconnectException;
 import org.apache.kafka.common.errors.ThrottlingQuotaExceededException;
@@ -115,7 +114,7 @@ public final class OutageExceptions {
                         || exception.getCause() instanceof RuntimeException;
         // OkHttp and some JSON libraries read with Okio. So this method checks the class that called Okio.
         return !causedByRecord
-                && callers(exception)
+                && Causes.callers(exception)
                         .dropWhile(name -> name.startsWith("okio."))
                         .limit(1)
                         .anyMatch(name -> HTTP_CLIENTS.stream().anyMatch(name::startsWith));
@@ -123,14 +122,17 @@ public final class OutageExceptions {
 
     /** Checks the HTTP status in the exceptions of the clients of Confluent and Apicurio. */
     private static boolean isSchemaRegistryOutage(Throwable exception) {
-        Object result = null;
         if (exception.getClass().getSimpleName().equals("RestClientException")) {
-            result = call(exception, "getStatus");
-        } else if (Causes.isInstance(exception, Set.of("com.microsoft.kiota.ApiException"))
-                && callers(exception).anyMatch(name -> name.startsWith("io.apicurio."))) {
-            result = call(exception, "getResponseStatusCode");
+            return call(exception, "getStatus") instanceof Integer status && isRegistryOutage(status);
         }
-        return result instanceof Integer status && (status == 401 || status == 408 || status == 429 || status >= 500);
+        return Causes.isInstance(exception, Set.of("com.microsoft.kiota.ApiException"))
+                && Causes.callers(exception).anyMatch(name -> name.startsWith("io.apicurio."))
+                && call(exception, "getResponseStatusCode") instanceof Integer status
+                && (status == 403 || isRegistryOutage(status));
+    }
+
+    private static boolean isRegistryOutage(int status) {
+        return status == 401 || status == 408 || status == 429 || status >= 500;
     }
 
     private static boolean isAwsOutage(Throwable exception) {
@@ -146,10 +148,6 @@ public final class OutageExceptions {
         } catch (ReflectiveOperationException e) {
             return null;
         }
-    }
-
-    private static Stream<String> callers(Throwable exception) {
-        return Stream.of(exception.getStackTrace()).map(StackTraceElement::getClassName);
     }
 
     /** For SQL, the state decides, because Spring also uses these classes for some errors that a record causes. */
