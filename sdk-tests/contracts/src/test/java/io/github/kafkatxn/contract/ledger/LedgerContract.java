@@ -26,6 +26,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongPredicate;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -133,6 +134,41 @@ abstract class LedgerContract extends ShareFixture {
 
         assertEachOnceInAnyOrder(topics);
         assertThat(transformed).hasSize(3).endsWith("0:0001 delivery 1");
+    }
+
+    /** The claim delays a good record at its third delivery. It must still run before the one that crashes. */
+    @Test
+    @Tag("exhaustive")
+    void theOpenClaimOfACrashedMemberMakesNoDeadLetterOfAGoodRecord() {
+        Topics topics = shareTopics(1);
+        configure(topics, Map.of("share.delivery.count.limit", "10"));
+        feed(topics, 0, 4);
+        awaitStop(startCrashing(topics, offset -> true));
+        awaitStop(startCrashing(topics, offset -> true));
+        try (var rival = ledger(topics).beginClaim(0)) {
+            ledger(topics).commitWithOutput(rival, "0:0000");
+        }
+        try (var crashed = ledger(topics).beginClaim(1)) {
+            ShareProcessor third = startCrashing(topics, offset -> offset == 2);
+            // The lane has then settled all records but the one with the open claim.
+            whileRunning(third, () -> events.droppedRedeliveries() == 1);
+            crashed.abortTransaction();
+            awaitStop(third);
+        }
+        awaitStop(startCrashing(topics, offset -> offset == 2));
+        awaitAcknowledged(start(topics, settings(topics)), topics);
+
+        assertThat(probe().committedValues(topics.deadLetters())).containsExactly("0:0002");
+        assertEachOnceInAnyOrder(topics);
+    }
+
+    private ShareProcessor startCrashing(Topics topics, LongPredicate crashesAt) {
+        return startShare(topics, observed(settings(topics)).parallelism(4), (record, outputs) -> {
+            if (crashesAt.test(record.offset())) {
+                throw new StackOverflowError();
+            }
+            topics.copy().transform(record, outputs);
+        });
     }
 
     @Test

@@ -18,7 +18,6 @@ import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.RetryRecords;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -54,7 +53,7 @@ final class AcquiredRecords {
     /**
      * Records with few deliveries left. They may have crashed other members, so this lane processes them one at a time.
      */
-    private final ArrayDeque<BufferedRecord> deliveredOften = new ArrayDeque<>();
+    private final AloneQueue deliveredOften = new AloneQueue();
 
     /**
      * Records that wait for the dead letters of their poll. A crash could use up the last delivery of such a letter.
@@ -164,9 +163,9 @@ final class AcquiredRecords {
             } else if (treatment == Treatment.TOGETHER || !member.canRenew()) {
                 ready.add(record);
             } else if (treatment == Treatment.ALONE_FORWARDS) {
-                deliveredOften.addLast(record);
+                deliveredOften.addForwards(record);
             } else {
-                deliveredOften.addFirst(record);
+                deliveredOften.addBackwards(record);
             }
         }
         if (hasDeadLetters) {
@@ -235,7 +234,7 @@ final class AcquiredRecords {
             start(List.copyOf(afterDeadLetters));
             afterDeadLetters.clear();
         } else if (!deliveredOften.isEmpty() && mayStartAlone()) {
-            BufferedRecord next = deliveredOften.removeFirst();
+            BufferedRecord next = deliveredOften.removeNext();
             alone = next;
             if (!deliveredOften.isEmpty() && warnings.allows("delivered often", lane.now())) {
                 LogContext.about(
