@@ -12,8 +12,9 @@ import org.apache.kafka.common.TopicPartition;
  * a commit in doubt, a later call of {@code transact} reports the outcome.
  *
  * <p>The thread that calls {@code transact} or {@code close} calls these methods, and never during the application's
- * code. Their time counts towards {@code max.poll.interval.ms}. If one throws, the listener hears nothing more, and the
- * loop returns {@code STOP} before it runs the code again.
+ * code. Their time counts towards {@code max.poll.interval.ms}; the loop polls between slow calls of
+ * {@link #onAssigned}. If one throws, the listener hears nothing more, and the loop returns {@code STOP} before it runs
+ * the code again.
  */
 public interface LoopListener {
     /**

@@ -45,9 +45,15 @@ final class LoopStatus {
     /** Only for the thread of the loop, like the next four methods. */
     void publish(List<PartitionStatus> now) {
         partitions = now;
-        reports.lag(now.stream()
-                .mapToLong(partition -> Math.max(0, partition.lag()))
-                .sum());
+        long lag = 0;
+        int suspended = 0;
+        for (PartitionStatus partition : now) {
+            Wait wait = partition.waiting();
+            lag += Math.max(0, partition.lag());
+            suspended += wait != null && wait.reason() == WaitReason.TOO_MANY_DEAD_LETTERS ? 1 : 0;
+        }
+        reports.lag(lag);
+        reports.suspended(suspended);
     }
 
     /** The application's code receives this record, or a list that begins with it. */
@@ -105,10 +111,17 @@ final class LoopStatus {
         Throwable failure = suspicion.cause().failure();
         return new Wait(
                 Math.max(position, suspicion.from()),
-                LoopErrors.isOutage(failure) ? WaitReason.OUTAGE : WaitReason.RETRY,
+                reasonOf(failure),
                 instantOf(suspicion.since()),
-                failure.toString(),
+                String.valueOf(failure instanceof LettersInARow.LimitException ? failure.getCause() : failure),
                 null);
+    }
+
+    private static WaitReason reasonOf(Throwable failure) {
+        if (failure instanceof LettersInARow.LimitException) {
+            return WaitReason.TOO_MANY_DEAD_LETTERS;
+        }
+        return LoopErrors.isOutage(failure) ? WaitReason.OUTAGE : WaitReason.RETRY;
     }
 
     static Instant instantOf(long nanoTime) {

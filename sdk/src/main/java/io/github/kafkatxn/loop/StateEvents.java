@@ -4,39 +4,56 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
 
-/** Calls a {@link LoopListener} in the order that it is promised. No method throws. */
+/** Calls each {@link LoopListener} in the order that it is promised. No method throws. */
 final class StateEvents {
     private final Set<TopicPartition> announced = new HashSet<>();
 
     /** These changes wait for the outcome of the work. */
     private final Set<TopicPartition> gone = new LinkedHashSet<>();
 
-    private final Map<TopicPartition, Long> arrived = new LinkedHashMap<>();
+    private final Map<TopicPartition, LongSupplier> arrived = new LinkedHashMap<>();
 
     private final Consumer<Throwable> onFailure;
-    private @Nullable LoopListener listener;
+    private List<LoopListener> listeners;
     private boolean owesOutcome;
 
-    StateEvents(@Nullable LoopListener listener, Consumer<Throwable> onFailure) {
-        this.listener = listener;
+    StateEvents(List<LoopListener> listeners, Consumer<Throwable> onFailure) {
+        this.listeners = listeners;
         this.onFailure = onFailure;
     }
 
-    /** The partition is readable. Only the first call after its assignment has an effect. */
-    void assigned(TopicPartition partition, long offset) {
+    /**
+     * The partition is readable. Only the first call after its assignment has an effect. Its offset can still move
+     * until the listener hears of it.
+     */
+    void assigned(TopicPartition partition, LongSupplier offset) {
         if (announced.add(partition)) {
             arrived.put(partition, offset);
-            deliver();
         }
+    }
+
+    /** {@return whether {@link #announceNext} has a partition} */
+    boolean hasArrivals() {
+        return !owesOutcome && !arrived.isEmpty();
+    }
+
+    /** Calls {@code onAssigned} for one partition, and returns that. A listener can need long to load its state. */
+    TopicPartition announceNext() {
+        TopicPartition partition = arrived.keySet().iterator().next();
+        long offset = Objects.requireNonNull(arrived.remove(partition)).getAsLong();
+        tell("onAssigned for " + partition, each -> each.onAssigned(partition, offset));
+        return partition;
     }
 
     void revoked(Collection<TopicPartition> partitions) {
@@ -80,19 +97,14 @@ final class StateEvents {
         if (!owesOutcome) {
             gone.forEach(partition -> tell("onRevoked for " + partition, each -> each.onRevoked(partition)));
             gone.clear();
-            arrived.forEach((partition, offset) ->
-                    tell("onAssigned for " + partition, each -> each.onAssigned(partition, offset)));
-            arrived.clear();
         }
     }
 
     private void tell(String method, Consumer<LoopListener> event) {
         try {
-            if (listener != null) {
-                event.accept(listener);
-            }
+            listeners.forEach(event);
         } catch (Throwable e) {
-            listener = null;
+            listeners = List.of();
             onFailure.accept(new KafkaException("The LoopListener has failed in " + method + ": " + e, e));
         }
     }

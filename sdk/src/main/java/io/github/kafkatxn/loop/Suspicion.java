@@ -11,12 +11,21 @@ import org.jspecify.annotations.Nullable;
  * @param from the offset of the first one
  * @param to the offset of the last one
  * @param limit how many of them a transaction takes
+ * @param grouping whether that transaction can have records of other partitions
  * @param failures how often a single record has failed
  * @param dueAt the end of the back-off
  */
-record Suspicion(long from, long to, int limit, int failures, long since, long dueAt, Cause cause) {
+record Suspicion(long from, long to, int limit, Grouping grouping, int failures, long since, long dueAt, Cause cause) {
     private static final long FIRST_DELAY = Duration.ofMillis(10).toNanos();
     private static final long LONGEST_DELAY = Duration.ofSeconds(5).toNanos();
+
+    /** Which suspected records share a transaction. */
+    enum Grouping {
+        /** Those of one partition. */
+        PARTITION,
+        /** Those of one list for which the code has failed. A bulk call then needs few repeats. */
+        LIST
+    }
 
     /**
      * Why the records are suspected.
@@ -31,22 +40,34 @@ record Suspicion(long from, long to, int limit, int failures, long since, long d
     }
 
     /** {@return the suspicion of records that have failed together with others} */
-    static Suspicion ofSeveral(long from, long to, int limit, Cause cause, long now) {
-        return new Suspicion(from, to, limit, 0, now, now, cause);
+    static Suspicion ofSeveral(long from, long to, int limit, Grouping grouping, Cause cause, long now) {
+        return new Suspicion(from, to, limit, grouping, 0, now, now, cause);
     }
 
     /** {@return the suspicion of a record that has failed alone} Without a verdict, its delay doubles each time. */
     static Suspicion ofOne(long offset, @Nullable Suspicion before, Cause cause, long now) {
-        Suspicion same = before != null && before.from == offset ? before : ofSeveral(offset, offset, 1, cause, now);
-        long backoff = cause.verdict != null ? 0 : Math.min(LONGEST_DELAY, FIRST_DELAY << Math.min(same.failures, 10));
+        Suspicion same = before != null && before.from == offset
+                ? before
+                : ofSeveral(offset, offset, 1, Grouping.PARTITION, cause, now);
+        long backoff = cause.verdict != null ? 0 : backoff(same.failures);
         return new Suspicion(
                 offset,
                 offset,
                 1,
+                Grouping.PARTITION,
                 same.failures + 1,
                 same.since,
                 now + Math.max(backoff, cause.delay.toNanos()),
                 cause);
+    }
+
+    /** {@return the nanoseconds to wait after a failure that follows this many others} */
+    static long backoff(int earlier) {
+        return Math.min(LONGEST_DELAY, FIRST_DELAY << Math.min(earlier, 10));
+    }
+
+    boolean sharesTransactionWith(Suspicion other) {
+        return grouping == Grouping.LIST && other.grouping == Grouping.LIST && since == other.since;
     }
 
     boolean isDue(long now) {

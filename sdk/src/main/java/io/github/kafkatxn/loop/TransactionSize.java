@@ -18,7 +18,7 @@ final class TransactionSize {
     private static final int PART_OF_LIMIT = 4;
 
     /** One slow attempt can be a pause of the process. A share group allows five deliveries by default. */
-    private static final int SLOW_ATTEMPTS = 3;
+    static final int SLOW_ATTEMPTS = 3;
 
     /** How often each record has exceeded the time limit in a transaction of its own. */
     private final Map<String, Integer> slowAttempts = new HashMap<>();
@@ -32,6 +32,9 @@ final class TransactionSize {
     /** Falls only if a transaction times out, as under a quota. A slow commit takes as long with fewer records. */
     private int ofBrokers = Integer.MAX_VALUE;
 
+    /** Under the rate limit of another system, a large transaction would use up all calls and then abort. */
+    private int ofFailures = Integer.MAX_VALUE;
+
     TransactionSize(int largest, boolean shareGroup) {
         this.workTime = new WorkTime(!shareGroup);
         this.largest = largest;
@@ -42,11 +45,19 @@ final class TransactionSize {
     }
 
     int limit() {
-        return Math.min(largest, Math.min(ofWork, ofBrokers));
+        return Math.min(Math.min(largest, ofFailures), Math.min(ofWork, ofBrokers));
+    }
+
+    /** An exception of the code has aborted the work for this many records. A single one holds only its partition. */
+    void codeFailed(int records) {
+        if (records > 1) {
+            ofFailures = (records + 1) / 2;
+        }
     }
 
     void committed(int records, Duration duration, Duration work, TimeLimit allowed) {
         ofWork = workTime.fitting(records, work, budget(allowed));
+        ofFailures = Math.max(ofFailures, 2 * records);
         long inHalfTheLimit = fitting(2L * records, duration, allowed);
         ofBrokers = (int) Math.max(ofBrokers, Math.min(Math.max(records + 1L, inHalfTheLimit), 2L * records));
     }

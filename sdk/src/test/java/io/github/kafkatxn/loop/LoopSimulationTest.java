@@ -67,6 +67,9 @@ class LoopSimulationTest {
         private final ModelConsumer consumer;
         private final Positions<String, String> positions;
         private final boolean oneAtATime;
+        private final StateEvents events = new StateEvents(List.of(this), failure -> {
+            throw new AssertionError(failure);
+        });
         private final Map<PartitionPosition<String, String>, Long> searches = new LinkedHashMap<>();
         private final Map<TopicPartition, Long> lastCommits = new HashMap<>();
 
@@ -83,12 +86,13 @@ class LoopSimulationTest {
             now = random.nextLong();
             oneAtATime = random.nextBoolean();
             consumer = new ModelConsumer(random);
+            // A record counts 200 bytes, and the budget is a tenth of the heap.
+            long heap = random.nextBoolean() ? 1 << 30 : random.nextInt(20_000);
             positions = new Positions<>(
-                    new StateEvents(this, failure -> {
-                        throw new AssertionError(failure);
-                    }),
+                    events,
                     SCHEDULE,
-                    oneAtATime);
+                    new ByteBudget(() -> heap, 1),
+                    oneAtATime ? Positions.Repeat.FROM_MEMORY : Positions.Repeat.FROM_BROKER);
         }
 
         void run() {
@@ -101,6 +105,7 @@ class LoopSimulationTest {
             assertThat(partitions)
                     .as("only the bad record holds its partition")
                     .allMatch(each -> each.isDone()
+                            || waitsInMemory(each)
                             || Objects.equals(each.records.ceiling(Math.max(each.start, each.offset())), each.bad));
 
             stuck.bad = -1;
@@ -109,6 +114,15 @@ class LoopSimulationTest {
             assertThat(partitions)
                     .as("no offset expires")
                     .allMatch(each -> each.committed == null || now - lastCommits.get(each.name) < 2_000 * MILLI);
+        }
+
+        /** A record that the brokers have deleted after its poll still needs its outputs. */
+        private boolean waitsInMemory(ModelPartition partition) {
+            return positions.all().stream()
+                    .anyMatch(each -> each.partition.equals(partition.name)
+                            && each.waiting() > 0
+                            && each.isBlocked()
+                            && each.suspects().from() == partition.bad);
         }
 
         private void calls(int count) {
@@ -167,9 +181,16 @@ class LoopSimulationTest {
                 assertThat(paused && !polled.isEmpty())
                         .as("records during a pause")
                         .isFalse();
-                positions.polled(polled, now);
+                positions.polled(polled, this::discardSome, now);
             }
             return invalid;
+        }
+
+        /** Does what the limit of a poll does, and returns the number of complete records. */
+        private int discardSome(List<ConsumerRecord<String, String>> records) {
+            int complete = oneAtATime && happens(4) ? random.nextInt(records.size() + 1) : records.size();
+            records.stream().skip(complete).forEach(record -> record.headers().add("discarded", null));
+            return complete;
         }
 
         private void findStarts() {
@@ -238,6 +259,9 @@ class LoopSimulationTest {
         }
 
         private void transact() {
+            while (events.hasArrivals() && !happens(3)) {
+                events.announceNext();
+            }
             int limit = random.nextInt(1, 16);
             List<ConsumerRecord<String, String>> records = positions.offerFirst(limit, now);
             if (records.isEmpty()) {
@@ -268,10 +292,10 @@ class LoopSimulationTest {
             for (int i = 0; i < count; i++) {
                 ConsumerRecord<String, String> record = records.get(i);
                 ModelPartition partition = partitions.get(record.partition());
+                assertThat(record.headers())
+                        .as("marks of a discarded record, or of an earlier attempt")
+                        .isEmpty();
                 if (!oneAtATime) {
-                    assertThat(record.headers())
-                            .as("changes of an earlier attempt")
-                            .isEmpty();
                     record.headers().add("seen", null);
                 }
                 counters.put(partition.name, counters.get(partition.name) + 1);

@@ -51,9 +51,14 @@ class PositionsTest {
             events.add(offsets.toString());
         }
     };
+    private final StateEvents calls = new StateEvents(List.of(listener), failure -> events.add(failure.toString()));
     private final Positions<String, String> positions = new Positions<>(
-            new StateEvents(listener, failure -> events.add(failure.toString())), OffsetRenewal.Schedule.DEFAULT, true);
+            calls,
+            OffsetRenewal.Schedule.DEFAULT,
+            new ByteBudget(() -> this.heap, 1 << 20),
+            Positions.Repeat.FROM_MEMORY);
     private long now;
+    private long heap = 1 << 30;
 
     @BeforeEach
     void assign() {
@@ -122,7 +127,7 @@ class PositionsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void failedRecordsComeSinglyAndInHalvesAndTakeTurnsWithOthers(boolean ofCode) {
+    void failedRecordsComeInHalvesAndTakeTurnsWithOthers(boolean ofCode) {
         begin();
         poll(A, 0, 4);
         poll(B, 0, 2);
@@ -146,16 +151,71 @@ class PositionsTest {
         }
 
         assertThat(offers)
-                .containsExactly(
-                        "0@0 0@1 0@2 0@3 1@0 1@1",
-                        "0@0 0@1 0@2 0@3",
-                        "1@0 1@1",
-                        "1@2",
-                        "0@0 0@1",
-                        "0@2 0@3",
-                        "0@2",
-                        "");
+                .containsExactlyElementsOf(
+                        ofCode
+                                ? List.of(
+                                        "0@0 0@1 0@2 0@3 1@0 1@1",
+                                        "0@0 0@1 0@2",
+                                        "1@0 1@1",
+                                        "1@2",
+                                        "0@0 0@1",
+                                        "0@2",
+                                        "",
+                                        "")
+                                : List.of(
+                                        "0@0 0@1 0@2 0@3 1@0 1@1",
+                                        "0@0 0@1 0@2 0@3",
+                                        "1@0 1@1",
+                                        "1@2",
+                                        "0@0 0@1",
+                                        "0@2 0@3",
+                                        "0@2",
+                                        ""));
         assertThat(events).endsWith("{in-1=2}", "{in-1=3}", "{in-0=2}");
+    }
+
+    @Test
+    void overTheBudgetAPartitionKeepsItsFirstRecordAndCommitsNoDroppedOne() {
+        heap = 10_000;
+        begin();
+        poll(A, 0, 10);
+        failFirst();
+        now += MINUTE;
+
+        assertThat(isRead(A)).isFalse();
+        assertThat(take()).isEqualTo("0@0");
+        assertThat(positions.offsets()).isEqualTo(Map.of(A, new OffsetAndMetadata(1)));
+        positions.committed(positions.offsets(), now);
+        assertThat(isRead(A)).isTrue();
+        assertThat(consumer.position(A)).isOne();
+    }
+
+    @Test
+    void partitionsThatMustFetchTheirFailedRecordTakeTurnsUntilOneSucceeds() {
+        heap = 0;
+        begin();
+        poll(A, 0, 2);
+        poll(B, 0, 2);
+        failFirst();
+        now++;
+        failFirst();
+        assertThat(positions.prepare(consumer, false, now))
+                .as("fetches to free")
+                .containsExactly(A);
+
+        now += MINUTE;
+        assertThat(List.of(isRead(A), isRead(B))).containsExactly(true, false);
+        poll(A, 0, 2);
+        failFirst();
+        now += MINUTE;
+        assertThat(List.of(isRead(A), isRead(B))).containsExactly(false, true);
+        poll(B, 0, 2);
+        assertThat(take()).isEqualTo("1@0");
+        positions.committed(positions.offsets(), now);
+        assertThat(take()).isEqualTo("1@1");
+        positions.committed(positions.offsets(), now);
+
+        assertThat(List.of(isRead(A), isRead(B))).containsExactly(true, true);
     }
 
     @ParameterizedTest
@@ -172,8 +232,7 @@ class PositionsTest {
         assertThat(take()).isEmpty();
         assertThat(List.of(isRead(A), isRead(B))).containsExactly(false, true);
         now++;
-        assertThat(isRead(A)).isTrue();
-        poll(A, (int) consumer.position(A), 2);
+        assertThat(isRead(A)).as("a fetch for the attempt").isFalse();
         assertThat(take()).isEqualTo("0@0");
         assertThat(positions.offers().suspicion()).isPresent();
     }
@@ -215,8 +274,19 @@ class PositionsTest {
         assertThat(events).endsWith("in-0 revoked");
     }
 
+    private void failFirst() {
+        positions.suspect(positions.offerFirst(1, now).get(0), BUG, now);
+    }
+
     private void begin() {
         positions.in(Stage.FETCHING).forEach(position -> positions.fetched(position, 0));
+        announce();
+    }
+
+    private void announce() {
+        while (calls.hasArrivals()) {
+            calls.announceNext();
+        }
     }
 
     private void poll(TopicPartition partition, int from, int to) {
@@ -225,7 +295,9 @@ class PositionsTest {
                 .toList();
         consumer.seek(partition, to);
         positions.polled(
-                new ConsumerRecords<>(Map.of(partition, records), Map.of(partition, new OffsetAndMetadata(to))), now);
+                new ConsumerRecords<>(Map.of(partition, records), Map.of(partition, new OffsetAndMetadata(to))),
+                List::size,
+                now);
     }
 
     private String take() {
@@ -239,6 +311,7 @@ class PositionsTest {
     }
 
     private boolean isRead(TopicPartition partition) {
+        announce();
         positions.prepare(consumer, false, now);
         return !consumer.paused().contains(partition);
     }

@@ -58,6 +58,17 @@ class TransactionSizeTest {
     }
 
     @Test
+    void anExceptionHalvesTheSizeUnlessItsRecordWasAloneAndEachCommitDoublesIt() {
+        size.codeFailed(200);
+        size.codeFailed(1);
+        committed(1, ofMillis(1));
+        assertThat(size.limit()).isEqualTo(100);
+
+        committed(100, ofMillis(1));
+        assertThat(size.limit()).isEqualTo(200);
+    }
+
+    @Test
     void slowCommitsDoNotLowerTheSize() {
         size.committed(2, ofSeconds(11), ofMillis(1), LIMIT);
 

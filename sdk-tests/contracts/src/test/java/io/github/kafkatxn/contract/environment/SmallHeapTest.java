@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorFixture;
+import io.github.kafkatxn.contract.support.SmallJvm;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -36,23 +36,8 @@ class SmallHeapTest extends ProcessorFixture {
         feedAll(topics, 1_500);
         appendLarge(topics);
 
-        Process child = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx64m",
-                        "-XX:+UseG1GC",
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:+ExitOnOutOfMemoryError",
-                        "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Application.class.getName(),
-                        bootstrapServers(),
-                        topics.group(),
-                        topics.in(),
-                        topics.out(),
-                        protocol.name())
-                .redirectErrorStream(true)
-                .start();
+        Process child = SmallJvm.start(
+                64, Application.class, bootstrapServers(), topics.group(), topics.in(), topics.out(), protocol.name());
         try {
             // The child needs much CPU time for its small heap, and shares the cores with other tests.
             eventually("lag of zero")

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.RangeAssignor;
 import org.apache.kafka.common.TopicPartition;
@@ -355,7 +356,7 @@ class LoopFaultsTest extends LoopFixture {
     }
 
     @Test
-    void aTransactionCommitsInTheNextGenerationIfItsPartitionStays() {
+    void aCooperativeMemberCommitsInTheNextGenerationIfItsPartitionStays() {
         start();
         AtomicInteger commitsAfterRefusal = new AtomicInteger();
         var loop = consume(builder(settings("t").listener(new TransactionListener() {
@@ -376,7 +377,8 @@ class LoopFaultsTest extends LoopFixture {
                         refused = false;
                     }
                 }))
-                .consumerProperty("heartbeat.interval.ms", 50));
+                .consumerProperty("heartbeat.interval.ms", 50)
+                .consumerProperty("partition.assignment.strategy", CooperativeStickyAssignor.class.getName()));
         AtomicInteger sent = new AtomicInteger();
 
         // The loop waits only a short time for the rebalance, so this can need several attempts.

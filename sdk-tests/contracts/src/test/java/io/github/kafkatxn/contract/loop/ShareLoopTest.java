@@ -196,6 +196,36 @@ class ShareLoopTest extends LoopFixture {
     }
 
     @Test
+    @Tag("exhaustive")
+    void anOutageWhoseCallsOutlastTheLocksStopsTheLoopBeforeTheBrokerDropsAJob() {
+        startWithShortLocks();
+        var loop = shareLoop();
+        runUntil(loop, work, () -> outputs().size() >= 3);
+        List<Integer> sizes = new ArrayList<>();
+
+        try (CapturedLog log = new CapturedLog()) {
+            eventually("the stop")
+                    .ignoreException(OutageException.class)
+                    .until(() -> sizes.size() > 3
+                            || step(loop, (jobs, outputs) -> {
+                                        sizes.add(jobs.size());
+                                        eventually("the timeout of the call")
+                                                .until(Deadline.in(Duration.ofSeconds(2))::hasPassed);
+                                        throw new OutageException("no connection is available");
+                                    })
+                                    .action()
+                                    .equals(Optional.of(Action.STOP)));
+
+            assertThat(log.lines("acquires records singly")).hasSize(1);
+        }
+        assertThat(sizes).hasSize(3).endsWith(1, 1);
+        assertThat(errors.get(errors.size() - 1).message()).contains("lock.duration.ms=2000", "Restarts", "of in-0");
+        var restarted = shareLoop();
+        runUntil(restarted, work, () -> outputs().size() >= JOBS);
+        assertEachJobOnce(restarted);
+    }
+
+    @Test
     void aJobThatWaitsForAnotherSystemDoesNotHoldTheOthers() {
         startWithJobs();
         var loop = shareLoop();

@@ -24,13 +24,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The events at which a loop differs from a processor. With each kind, each record still has one output. */
 abstract class IntendedDifferencesContract extends PromiseFixture {
 
-    /** The code of a loop may rely on the range assignor, which keeps equal partition numbers together. */
+    /** A cooperative member can miss its heartbeats while the code of a loop runs. */
     @ParameterizedTest
     @EnumSource
-    void withSeveralInputTopicsALoopKeepsKafkasAssignor(ApplicationKind kind) {
+    void onlyAProcessorRebalancesCooperatively(ApplicationKind kind) {
         Topics topics = topics(2);
 
-        startWorking(topics, copy(kind, topics).on(strings(topic("other", 2)), topics.copy()));
+        startWorking(topics, copy(kind, topics));
 
         assertThat(probe().describe(topics.group()).partitionAssignor())
                 .isEqualTo(kind == ApplicationKind.PROCESSOR ? "cooperative-sticky" : "range");

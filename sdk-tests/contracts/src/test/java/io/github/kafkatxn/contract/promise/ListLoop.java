@@ -21,10 +21,12 @@ final class ListLoop {
     static Application start(Setup setup) {
         // The serdes of an output run inside the producer's serializer, where the loop expects their exceptions.
         Serializer<Supplier<byte[]>> deferred = (topic, bytes) -> bytes.get();
-        var loop = TransactionalLoop.builder(LoopApplication.producerSettings(setup), () -> deferred, () -> deferred)
+        var builder = TransactionalLoop.builder(LoopApplication.producerSettings(setup), () -> deferred, () -> deferred)
                 .consumerProperties(setup.connection)
-                .consumerProperties(setup.consumerProperties)
-                .consume(setup.group, setup.inputs.keySet(), StringDeserializer::new, StringDeserializer::new);
+                .consumerProperties(setup.consumerProperties);
+        setup.loopListener.ifPresent(builder::listener);
+        var loop =
+                builder.consume(setup.group, setup.inputs.keySet(), StringDeserializer::new, StringDeserializer::new);
         return new LoopApplication(
                 setup,
                 () -> loop.transact(
@@ -37,6 +39,7 @@ final class ListLoop {
     /** After an interrupt, this code returns without an exception and leaves out the other records. */
     private static void transform(Setup setup, List<ConsumerRecord<String, String>> records, Outputs outputs)
             throws Exception {
+        setup.bulkCall.run();
         for (ConsumerRecord<String, String> record : records) {
             if (Thread.currentThread().isInterrupted()) {
                 return;

@@ -11,28 +11,21 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.RangeAssignor;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Members join a group with other settings, are removed from it, or have the name of another member. */
 abstract class MembersContract extends PromiseFixture {
 
     private static final String ASSIGNORS_OF_KAFKA =
             RangeAssignor.class.getName() + "," + CooperativeStickyAssignor.class.getName();
-
-    @ParameterizedTest
-    @EnumSource
-    void aGroupWithOneInputTopicRebalancesCooperatively(ApplicationKind kind) {
-        Topics topics = topics(2);
-
-        startWorking(topics, copy(kind, topics));
-
-        assertThat(probe().describe(topics.group()).partitionAssignor()).isEqualTo("cooperative-sticky");
-    }
 
     @ParameterizedTest
     @EnumSource
@@ -46,15 +39,25 @@ abstract class MembersContract extends PromiseFixture {
         }
     }
 
-    /** The first release left the assignor, the session and the heartbeats to Kafka. */
-    @ParameterizedTest
-    @EnumSource
-    @Tag("exhaustive")
-    void aRollingUpgradeFromKafkasDefaultsAndBackLosesNothing(ApplicationKind kind) {
-        Topics topics = topics(4);
-        Deque<Application> running = new ArrayDeque<>(List.of(start(old(kind, topics))));
+    static Stream<Arguments> earlierDefaults() {
+        return withEachKind(
+                Arguments.of(ASSIGNORS_OF_KAFKA, 45_000),
+                Arguments.of(CooperativeStickyAssignor.class.getName(), 10_000));
+    }
 
-        for (Setup next : List.of(copy(kind, topics), copy(kind, topics), old(kind, topics))) {
+    /** The first release left the assignor and the session to Kafka. The loops of 76d33925 were cooperative. */
+    @ParameterizedTest
+    @MethodSource("earlierDefaults")
+    @Tag("exhaustive")
+    void aRollingUpgradeFromEarlierDefaultsAndBackLosesNothing(ApplicationKind kind, String assignors, int session) {
+        Topics topics = topics(4);
+        Setup old = copy(kind, topics)
+                .consumerProperty("partition.assignment.strategy", assignors)
+                .consumerProperty("session.timeout.ms", session)
+                .consumerProperty("heartbeat.interval.ms", 300);
+        Deque<Application> running = new ArrayDeque<>(List.of(start(old)));
+
+        for (Setup next : List.of(copy(kind, topics), copy(kind, topics), old)) {
             feedAll(topics, 10);
             running.add(start(next));
             awaitOwners(topics, 2);
@@ -135,12 +138,5 @@ abstract class MembersContract extends PromiseFixture {
         feed(topics, 0, 5);
         assertExactlyOnce(topics);
         assertThat(both.get(0).stopMessage()).isEmpty();
-    }
-
-    private Setup old(ApplicationKind kind, Topics topics) {
-        return copy(kind, topics)
-                .consumerProperty("partition.assignment.strategy", ASSIGNORS_OF_KAFKA)
-                .consumerProperty("session.timeout.ms", 45_000)
-                .consumerProperty("heartbeat.interval.ms", 300);
     }
 }

@@ -22,5 +22,11 @@ public abstract class PromiseContracts {
     class Backlog extends BacklogContract {}
 
     @Nested
+    class BrokenDeployment extends BrokenDeploymentContract {}
+
+    @Nested
+    class OtherSystem extends OtherSystemContract {}
+
+    @Nested
     class IntendedDifferences extends IntendedDifferencesContract {}
 }

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.protocol.Errors;
@@ -29,11 +30,19 @@ import org.junit.jupiter.params.provider.MethodSource;
 class SessionTest extends PromiseFixture {
 
     static Stream<Arguments> sessions() {
-        return withEachKind(
-                Arguments.of("client.id", "any", 10_000),
-                Arguments.of("session.timeout.ms", "20000", 20_000),
-                Arguments.of("heartbeat.interval.ms", "12000", 45_000),
-                Arguments.of("group.instance.id", "static", 45_000));
+        Stream<Arguments> withAssignor = Stream.of(ApplicationKind.values())
+                .map(kind -> Arguments.of(
+                        kind,
+                        "partition.assignment.strategy",
+                        CooperativeStickyAssignor.class.getName(),
+                        kind == ApplicationKind.PROCESSOR ? 10_000 : 45_000));
+        return Stream.concat(
+                withAssignor,
+                withEachKind(
+                        Arguments.of("client.id", "any", 10_000),
+                        Arguments.of("session.timeout.ms", "20000", 20_000),
+                        Arguments.of("heartbeat.interval.ms", "12000", 45_000),
+                        Arguments.of("group.instance.id", "static", 45_000)));
     }
 
     @ParameterizedTest
@@ -93,7 +102,7 @@ class SessionTest extends PromiseFixture {
     @ParameterizedTest
     @EnumSource
     @Tag("exhaustive")
-    void theSurvivorOfACrashKeepsItsPartitions(ApplicationKind kind) {
+    void theSurvivorOfACrashContinuesAndAProcessorKeepsItsPartitions(ApplicationKind kind) {
         Topics topics = topics(4);
         Application survivor = start(copy(kind, topics).consumerProperty("client.id", "survivor"));
         Application victim = start(copy(kind, topics)
@@ -120,7 +129,7 @@ class SessionTest extends PromiseFixture {
                                 ConsumerProtocol.deserializeSubscription(ByteBuffer.wrap(protocol.metadata()))
                                         .ownedPartitions())
                         .as("the partitions that the survivor has during the rebalance")
-                        .hasSize(2));
+                        .hasSize(kind == ApplicationKind.PROCESSOR ? 2 : 0));
         assertContinues(survivor, topics);
     }
 

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.promise;
 
+import io.github.kafkatxn.loop.LoopListener;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.RecordTransform;
@@ -29,6 +30,9 @@ final class Setup {
     Optional<String> instance = Optional.empty();
     Optional<String> deadLetterTopic = Optional.empty();
     Optional<Duration> loopCallTimeout = Optional.empty();
+    Optional<Integer> maxDeadLettersInARow = Optional.empty();
+    Optional<LoopListener> loopListener = Optional.empty();
+    Runnable bulkCall = () -> {};
     Duration shutdownTimeout = Duration.ofSeconds(8);
 
     private final ApplicationKind kind;
@@ -73,6 +77,22 @@ final class Setup {
     /** A kind without dead letters ignores the topic. */
     Setup deadLetterTopic(String topic) {
         deadLetterTopic = Optional.of(topic);
+        return this;
+    }
+
+    Setup maxDeadLettersInARow(int letters) {
+        maxDeadLettersInARow = Optional.of(letters);
+        return ifProcessor(builder -> builder.maxDeadLettersInARow(letters));
+    }
+
+    Setup loopListener(LoopListener listener) {
+        loopListener = Optional.of(listener);
+        return this;
+    }
+
+    /** The loop for lists makes this call for each list. */
+    Setup bulkCall(Runnable call) {
+        bulkCall = call;
         return this;
     }
 

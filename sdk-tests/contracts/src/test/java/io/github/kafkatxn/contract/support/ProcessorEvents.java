@@ -2,7 +2,9 @@ package io.github.kafkatxn.contract.support;
 
 import io.github.kafkatxn.processor.Guarantee;
 import io.github.kafkatxn.processor.ProcessorListener;
+import io.github.kafkatxn.processor.ProcessorListener.Settlement;
 import io.github.kafkatxn.producer.TransactionListener;
+import io.github.kafkatxn.producer.TransactionListener.Outcome;
 import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
@@ -52,6 +54,7 @@ public final class ProcessorEvents implements ProcessorListener, TransactionList
     private final List<Reset> resets = new CopyOnWriteArrayList<>();
     private final List<Reset> skips = new CopyOnWriteArrayList<>();
     private final AtomicInteger processed = new AtomicInteger();
+    private final AtomicInteger suspended = new AtomicInteger();
     private final AtomicInteger droppedRedeliveries = new AtomicInteger();
 
     /** {@return the committed dead letters} */
@@ -136,6 +139,16 @@ public final class ProcessorEvents implements ProcessorListener, TransactionList
     /** {@return the number of committed input records, without dead letters} */
     public int processed() {
         return processed.get();
+    }
+
+    /** {@return the number of records that wait because of {@code maxDeadLettersInARow}} */
+    public int suspendedRecords() {
+        return suspended.get();
+    }
+
+    @Override
+    public void onSuspendedRecords(int lane, int records) {
+        suspended.set(records);
     }
 
     @Override

@@ -1,8 +1,9 @@
 package io.github.kafkatxn.processor.internal.transform;
 
-import static io.github.kafkatxn.processor.internal.core.DeadLetterGuard.FLOOD;
+import static io.github.kafkatxn.internal.group.LetterFlood.FLOOD;
 
 import io.github.kafkatxn.internal.failure.WarningLimiter;
+import io.github.kafkatxn.internal.group.LetterFlood;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.Result;
@@ -64,12 +65,9 @@ final class FailedRecords {
         boolean unguarded = lane.settings.maxDeadLettersInARow == Integer.MAX_VALUE;
         if (unguarded && !isReplay && leaves.inARow() == FLOOD + 1) {
             LOG.error(
-                    "{}: more than {} records of the topic {} in a row have become dead letters, so the cause is probably not the"
-                            + " records. Until a record succeeds, the lane logs further dead letters only at the level DEBUG. To make such records wait,"
-                            + " set maxDeadLettersInARow (Spring Boot: max-dead-letters-in-a-row)",
+                    "{}: {} (Spring Boot: max-dead-letters-in-a-row)",
                     lane,
-                    FLOOD,
-                    record.original().topic(),
+                    LetterFlood.describe(record.original().topic(), "the lane"),
                     fate.cause());
         }
         boolean inFlood = (unguarded || isReplay) && leaves.inARow() > FLOOD;

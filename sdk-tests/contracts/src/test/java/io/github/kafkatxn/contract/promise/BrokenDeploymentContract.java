@@ -1,0 +1,100 @@
+package io.github.kafkatxn.contract.promise;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
+
+import io.github.kafkatxn.contract.support.CapturedLog;
+import io.github.kafkatxn.contract.support.ProcessorEvents;
+import io.github.kafkatxn.processor.Topic;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.SerializationException;
+import org.apache.kafka.common.serialization.Deserializer;
+import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A new version fails for each record of a backlog. The loop for lists has no letters, and stops instead. */
+abstract class BrokenDeploymentContract extends PromiseFixture {
+
+    private volatile boolean broken;
+
+    @BeforeEach
+    void deploy() {
+
+        broken = true;
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EXCLUDE, names = "LIST_LOOP")
+    void aWrongSerdeCostsOnlyTheLimitOfLetters(ApplicationKind kind) {
+        Topics topics = topics(3);
+
+        assertLimited(topics, withDefaults(kind, topics).on(withWrongSerde(topics), topics.copy()));
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EXCLUDE, names = "LIST_LOOP")
+    @Tag("exhaustive")
+    void outputsThatTheirTopicRefusesCostOnlyTheLimitOfLetters(ApplicationKind kind) {
+        Topics topics = topics(3);
+        probe().configure(
+                        ConfigResource.Type.TOPIC, topics.out(), Map.of("message.timestamp.before.max.ms", "3600000"));
+
+        assertLimited(topics, withDefaults(kind, topics).on(topics.input(), (record, outputs) -> {
+            outputs.send(
+                    topics.output(),
+                    new ProducerRecord<>(
+                            topics.out(), null, broken ? Long.valueOf(1) : null, record.key(), record.value()));
+        }));
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EXCLUDE, names = "LIST_LOOP")
+    void withoutALimitAFloodOfLettersDoesNotFillTheLog(ApplicationKind kind) {
+        Topics topics = topics(1);
+        feedAll(topics, 300);
+
+        try (CapturedLog log = new CapturedLog()) {
+            start(withLongTimeouts(withDefaults(kind, topics)).on(withWrongSerde(topics), topics.copy()));
+            assertExactlyOnce(topics);
+
+            assertThat(log.lines("writing a dead letter to " + topics.deadLetters()))
+                    .hasSize(50);
+            assertThat(log.lines(topics.in() + " in a row"))
+                    .singleElement()
+                    .asString()
+                    .contains("maxDeadLettersInARow");
+        }
+    }
+
+    private void assertLimited(Topics topics, Setup setup) {
+        feedAll(topics, 100);
+        ProcessorEvents events = new ProcessorEvents();
+        Application application = start(withLongTimeouts(setup).listener(events).maxDeadLettersInARow(5));
+        whileRunning(
+                application,
+                () -> events.suspendedRecords() >= 3 || events.deadLetters().size() > 5);
+
+        broken = false;
+
+        awaitLagZero(topics);
+        assertEachOnceInAnyOrder(topics);
+        assertThat(probe().committedValues(topics.deadLetters())).hasSize(5);
+    }
+
+    private Topic<String, String> withWrongSerde(Topics topics) {
+        Deserializer<String> values = (topic, bytes) -> {
+            if (broken) {
+                throw new SerializationException("unknown magic byte");
+            }
+            return new String(bytes, StandardCharsets.UTF_8);
+        };
+        return Topic.of(topics.in(), Serdes::String, () -> Serdes.serdeFrom(new StringSerializer(), values));
+    }
+}

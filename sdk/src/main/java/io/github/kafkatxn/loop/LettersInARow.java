@@ -1,0 +1,105 @@
+package io.github.kafkatxn.loop;
+
+import io.github.kafkatxn.internal.group.TimedRelease;
+import io.github.kafkatxn.processor.OutageException;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the dead letters of each topic since its last success, for {@code maxDeadLettersInARow}. An abort restores the
+ * committed counts. So a transform whose outputs a broker then refuses has reset nothing.
+ */
+final class LettersInARow implements LoopListener {
+
+    /** Why a bad record waits instead of becoming a dead letter. */
+    static final class LimitException extends OutageException {
+        private static final long serialVersionUID = 1L;
+
+        private LimitException(String message, Throwable cause) {
+            super(message, cause);
+        }
+    }
+
+    /** The letters of one topic without a success between them. */
+    private static final class Row {
+        long letters;
+        long committedLetters;
+        long released;
+
+        /** Null until a record has had to wait. */
+        @Nullable
+        TimedRelease release;
+    }
+
+    private final int limit;
+    private final Map<String, Row> current = new HashMap<>();
+    private final Map<String, Row> committed = new HashMap<>();
+
+    /** {@code Integer.MAX_VALUE} is no limit. */
+    LettersInARow(int limit) {
+        this.limit = limit;
+    }
+
+    boolean hasLimit() {
+        return limit < Integer.MAX_VALUE;
+    }
+
+    /** {@return whether a bad record of this topic may become a letter now} */
+    boolean admits(String topic, long now) {
+        Row row = current.get(topic);
+        if (row == null || !hasLimit() || row.letters < limit + row.released) {
+            return true;
+        }
+        if (row.release == null) {
+            row.release = new TimedRelease();
+            row.release.postpone(now);
+        }
+        boolean releases = row.release.happens(now);
+        row.released += releases ? limit : 0;
+        return releases;
+    }
+
+    LimitException refusal(String topic, Throwable failure) {
+        return new LimitException(
+                "The topic " + topic + " has reached maxDeadLettersInARow=" + limit
+                        + ", so its bad records wait until one record succeeds. Correct the cause. If the records really are"
+                        + " bad, start with a higher limit, or wait: " + limit
+                        + " more pass after a minute, and then after ever longer pauses",
+                failure);
+    }
+
+    /** Counts a letter of the open transaction, and returns the number of letters in a row. */
+    long sent(String topic) {
+        return ++current.computeIfAbsent(topic, unused -> new Row()).letters;
+    }
+
+    void succeeded(String topic) {
+        if (!current.isEmpty()) {
+            current.remove(topic);
+        }
+    }
+
+    @Override
+    public void onCommitted(Map<TopicPartition, Long> offsets) {
+        committed.clear();
+        committed.putAll(current);
+        committed.values().forEach(row -> row.committedLetters = row.letters);
+    }
+
+    @Override
+    public void onAborted() {
+        current.clear();
+        current.putAll(committed);
+        current.values().forEach(row -> row.letters = row.committedLetters);
+    }
+
+    /** The letters may be committed, and the successes may not, so the longer row stays. */
+    @Override
+    public void onUnknown() {
+        committed.forEach((topic, row) ->
+                current.merge(topic, row, (now, before) -> now.letters > before.letters ? now : before));
+        onCommitted(Map.of());
+    }
+}
