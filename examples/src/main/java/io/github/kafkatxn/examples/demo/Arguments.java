@@ -17,8 +17,7 @@ public final class Arguments {
 
             mvn -q -pl examples -am compile exec:java [-Dexec.args="[loop|share] OPTIONS"]
 
-              loop                          use a TransactionalLoop instead of a processor. The application itself sends
-                                            malformed rows to the dead-letter topic
+              loop                          use a RecordLoop instead of a processor. Its broken version has a wrong serde
               share                         use a share group (KIP-932): three instances share two partitions. They use
                                             KIP-1289 on the reference cluster, and a ledger topic on other brokers
 

@@ -164,10 +164,7 @@ public final class Demo {
             console.line(instances.size() + " instances process " + arguments.rate() + " rows per second");
             producer.start(arguments.rate());
             faults.sendMalformedRows();
-            // The exception of a broken version causes no dead letter in a loop; it would only end the instance.
-            if (arguments.mode() != Mode.LOOP) {
-                faults.deployBrokenVersion(letters);
-            }
+            faults.deployBrokenVersion(letters);
             faults.disturbProcesses();
             if (arguments.seconds() > 0) {
                 runAtFullSpeed(producer, faults);

@@ -53,14 +53,17 @@ final class Instance {
         Thread input = new Thread(() -> read(requests), "stdin");
         input.setDaemon(true);
         input.start();
-        if (mode == Mode.LOOP) {
-            new RowLoop(resources, transform, metrics)
-                    .run(args[1], args[3], requests::isEmpty, () -> print(REPORT + Report.line(registry)));
-            return;
-        }
+
         String request = Version.GOOD.name();
         while (!request.isEmpty()) {
             Version version = Version.valueOf(request);
+            if (mode == Mode.LOOP) {
+                print(RUNS + version);
+                new RowLoop(resources, transform, metrics)
+                        .run(args[1], args[3], version, requests::isEmpty, () -> print(REPORT + Report.line(registry)));
+                request = requests.take();
+                continue;
+            }
             try (Processor processor = builder(mode, args[1], resources)
                     .on(resources.rows(), version.of(transform))
                     .deadLetterTopic(resources.deadLetters().name())

@@ -7,7 +7,7 @@ import io.github.kafkatxn.producer.ProducerSettings;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/** Turns rows into events with a loop that has the default settings. A malformed row becomes a dead letter. */
+/** Turns rows into events with a loop. A malformed row becomes a dead letter. */
 final class RowLoop {
     private static final Duration POLL = Duration.ofMillis(200);
 
@@ -22,15 +22,16 @@ final class RowLoop {
     }
 
     /** Runs the loop, and calls {@code report} after each transaction or empty poll. */
-    void run(String servers, String instance, BooleanSupplier running, Runnable report) {
+    void run(String servers, String instance, Version version, BooleanSupplier running, Runnable report) {
         ProducerSettings settings = ProducerSettings.builder()
                 .bootstrapServers(servers)
                 .transactionalId(resources.group() + "-" + instance)
                 .listener(metrics)
                 .build();
         try (var loop = TransactionalLoop.builder(settings)
-                .on(resources.rows(), transform)
+                .on(version.inputOfLoop(resources.rows()), transform)
                 .deadLetterTopic(resources.deadLetters().name())
+                .maxDeadLettersInARow(Instance.MAX_DEAD_LETTERS_IN_A_ROW)
                 .consume(resources.group())) {
             while (running.getAsBoolean()) {
                 loop.transact(POLL).error().ifPresent(System.err::println);

@@ -28,10 +28,9 @@ abstract class DemoFixture {
         int status = new Demo(arguments, Rows.read(arguments.input()), print, print).run();
         String printed = out.toString(StandardCharsets.UTF_8);
         assertThat(status).as(printed).isZero();
-        if (arguments.mode() != Mode.LOOP) {
-            // At most three instances write three letters each.
-            assertThat(printed).containsPattern("replayed ([1-9]|1\\d) dead letters of the broken version");
-        }
+
+        // At most three instances write three letters each.
+        assertThat(printed).containsPattern("replayed ([1-9]|1\\d) dead letters of the broken version");
         return printed;
     }
 
