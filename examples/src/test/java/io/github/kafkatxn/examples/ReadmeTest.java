@@ -31,7 +31,7 @@ class ReadmeTest {
             + "|LoopApp|ListApp|TransferService|TransferLoopTest|TransfersTest|Numbering|SingleCallsApp|ShareApp|ProcessorApp|LoopAppTest"
             + "|Bank|LocalKafka|OrderController|PaymentsApplication|SerdesContract|DatabaseTest"
             + "|AgentApplication|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|Payments|PaymentsCheckTest"
-            + "|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
+            + "|Invoices|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
 
     private static final StringBuilder COMPILED = new StringBuilder();
 

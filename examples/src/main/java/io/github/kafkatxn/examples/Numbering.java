@@ -7,7 +7,7 @@ import java.util.function.ToLongFunction;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
-/** The listener that the guide on state in memory quotes. */
+/** Numbers the records of each partition without a gap. An abort takes back the numbers of its transaction. */
 final class Numbering implements LoopListener {
     private final Map<TopicPartition, Long> committed = new HashMap<>();
     private final Map<TopicPartition, Long> current = new HashMap<>();
