@@ -210,6 +210,10 @@ final class AcquiredRecords {
                 && (suspect == null || !has(suspect) || shared.ask(core -> core.awaitsRetry(suspect)));
     }
 
+    boolean hasRecordsToRunAlone() {
+        return !deliveredOften.isEmpty();
+    }
+
     private boolean awaitsDeadLetters() {
         lastDeliveries.removeIf(record -> !has(record));
         return !lastDeliveries.isEmpty();
