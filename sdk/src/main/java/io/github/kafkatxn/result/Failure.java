@@ -53,6 +53,17 @@ record Failure(Throwable cause, ExceptionKind kind) {
                 messageContains(thrown, INVALID_NEIGHBOUR) ? ExceptionKind.INVALID_RECORD : ExceptionKind.UNKNOWN);
     }
 
+    /**
+     * {@return the kind for the category} The client reports a timeout if new metadata has not ended an error in time.
+     */
+    ExceptionKind underlyingKind() {
+        Throwable reason = cause.getCause();
+        boolean needsMetadata = kind == ExceptionKind.TIMEOUT
+                && reason != null
+                && KnownExceptions.kindOf(reason) == ExceptionKind.REFRESH_RETRIABLE;
+        return needsMetadata ? ExceptionKind.REFRESH_RETRIABLE : kind;
+    }
+
     /** {@return the exception without the wrappers of futures} */
     static Throwable unwrapFuture(Throwable failure) {
         Throwable thrown = failure;

@@ -4,6 +4,7 @@ import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.Operation;
+import org.apache.kafka.common.errors.InvalidProducerEpochException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 
 /** Writes the description of an error. */
@@ -27,7 +28,16 @@ public final class ErrorText {
         if (action == Action.RECREATE && cause instanceof ProducerFencedException) {
             text.append(
                     " If the producer is fenced often, look for another running producer with the same transactional.id.");
+        } else if (cause instanceof InvalidProducerEpochException) {
+            text.append(" The transaction has timed out, or another producer uses the same transactional.id.");
         }
+        return text.toString();
+    }
+
+    /** {@return sentences with the class and message of an exception and of its cause} */
+    public static String of(Throwable cause) {
+        StringBuilder text = new StringBuilder();
+        describe(text, cause);
         return text.toString();
     }
 

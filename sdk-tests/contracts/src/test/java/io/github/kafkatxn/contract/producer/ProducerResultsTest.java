@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer;
 
+import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,6 +17,7 @@ import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnResult;
 import io.github.resilience4j.retry.RetryConfig;
 import java.net.ConnectException;
 import java.net.http.HttpTimeoutException;
@@ -26,7 +28,10 @@ import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLHandshakeException;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.SerializationException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -36,6 +41,93 @@ import org.junit.jupiter.api.Test;
 @OnCluster(REFERENCE)
 class ProducerResultsTest extends ProducerFixture {
     private static final Duration LONG = Duration.ofSeconds(30);
+
+    /** This test and the next four produce the examples in the table of the guide {@code producer.md}. */
+    @Test
+    void aCommitThatHasTimedOutIsRetriable() {
+        Transaction<String, String> transaction = withRecord(withShortCommit(), topic("out"));
+        FaultRule held = cluster().faults().on(ApiKey.END_TXN).everyTime().holdAnswer();
+        TxnResult<?> result = transaction.commit();
+        held.remove();
+
+        assertThat(result).isInstanceOf(TxnResult.Retriable.class);
+        eventually("the repeated commit")
+                .pollInSameThread()
+                .until(() -> transaction.commit().isSuccess());
+    }
+
+    @Test
+    void aMissingTopicIsRefreshRetriableOutsideATransaction() {
+        TransactionalProducer<String, String> producer = withShortCommit();
+        String missing = unique("missing");
+
+        // The timeout has no cause until a broker has answered.
+        TxnResult<?> result = eventually("the metadata")
+                .until(
+                        () -> producer.partitionsFor(missing),
+                        each -> error(each).cause().getCause() instanceof UnknownTopicOrPartitionException);
+
+        assertThat(result).isInstanceOf(TxnResult.RefreshRetriable.class);
+        assertThat(result.action()).contains(Action.RETRY_CALL);
+    }
+
+    @Test
+    void aRecordThatWasNotDeliveredIsAbortable() {
+        Transaction<String, String> transaction =
+                withShortCommit().beginTransaction().orElseThrow();
+        assertThat(transaction.send(new ProducerRecord<>(unique("missing"), "a")))
+                .isDone();
+
+        assertThat(transaction.commit()).isInstanceOf(TxnResult.Abortable.class);
+    }
+
+    @Test
+    void aFencedProducerIsApplicationRecoverableAndKeepsTheCause() {
+        ProducerSettings.Builder settings = defaults();
+        TransactionalProducer<String, String> producer = ready(settings);
+        Transaction<String, String> transaction = withRecord(producer, topic("out"));
+        ready(settings);
+
+        List<TxnResult<?>> results = new ArrayList<>(List.of(
+                transaction.commit(),
+                transaction.abort(),
+                transaction.flush(),
+                producer.beginTransaction(),
+                producer.init()));
+        producer.close();
+        results.add(producer.beginTransaction());
+
+        assertThat(results).allSatisfy(ProducerResultsTest::assertFenced);
+    }
+
+    @Test
+    void aMissingAclIsAnInvalidConfiguration() {
+        cluster().faults().on(ApiKey.INIT_PRODUCER_ID).answerWith(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+
+        assertThat(create(defaults()).init()).isInstanceOf(TxnResult.InvalidConfiguration.class);
+    }
+
+    /** Only the abort in {@code close()}, which has no result, learns that the producer is fenced. */
+    @Test
+    void theNextBeginNamesAFencingThatAnotherFailureHasHidden() {
+        ProducerSettings.Builder settings = defaults();
+        TransactionalProducer<String, String> producer = ready(settings);
+        String out = topic("out");
+        try (Transaction<String, String> transaction = withRecord(producer, out)) {
+            assertThat(transaction.send(new ProducerRecord<>(out, "x".repeat(2_000_000))))
+                    .isDone();
+            ready(settings);
+        }
+
+        assertFenced(producer.beginTransaction());
+    }
+
+    private static void assertFenced(TxnResult<?> result) {
+        assertThat(result).isInstanceOf(TxnResult.ApplicationRecoverable.class);
+        assertThat(result.action()).contains(Action.RECREATE);
+        assertThat(error(result).cause()).isInstanceOf(ProducerFencedException.class);
+        assertThat(error(result).message()).contains("ProducerFencedException", "recreate() fences that instance");
+    }
 
     /** A shutdown hook closes the producer while the application repeats the commit. */
     @Test
