@@ -27,6 +27,7 @@ public final class ShareAcknowledgements {
     private final Map<TopicIdPartition, List<AcknowledgementBatch>> batches;
     private final Map<TopicIdPartition, ? extends PartitionAcknowledgements<?, ?>> taken;
     private final Acquisitions acquisitions;
+    private final boolean strict;
 
     /** The acquisitions that these acknowledgements belong to. */
     private final List<ConsumerRecord<?, ?>> acquired = new ArrayList<>();
@@ -54,9 +55,12 @@ public final class ShareAcknowledgements {
     }
 
     ShareAcknowledgements(
-            Map<TopicIdPartition, ? extends PartitionAcknowledgements<?, ?>> taken, Acquisitions acquisitions) {
+            Map<TopicIdPartition, ? extends PartitionAcknowledgements<?, ?>> taken,
+            Acquisitions acquisitions,
+            boolean strict) {
         this.taken = Map.copyOf(taken);
         this.acquisitions = acquisitions;
+        this.strict = strict;
         taken.forEach(this::addAcquisitions);
         acquired.forEach(acquisitions::watch);
         Map<TopicIdPartition, List<AcknowledgementBatch>> all = new HashMap<>();
@@ -106,6 +110,10 @@ public final class ShareAcknowledgements {
 
     Map<TopicIdPartition, ? extends PartitionAcknowledgements<?, ?>> taken() {
         return taken;
+    }
+
+    boolean isStrict() {
+        return strict;
     }
 
     boolean isFrom(Acquisitions ofConsumer) {

@@ -3,6 +3,8 @@
  * outputs of a record and its acknowledgement then take effect together, or not at all.
  *
  * <pre>{@code
+ * var consumer = TransactionalShareConsumer.createStrict(properties, keys, values).orElseThrow();
+ * consumer.subscribe(List.of("jobs"));
  * var jobs = consumer.poll(Duration.ofMillis(100));
  * var transaction = producer.beginTransaction().orElseThrow();
  * jobs.forEach(job -> transaction.send(new ProducerRecord<>("results", job.key(), work(job.value()))));

@@ -30,7 +30,9 @@ class ShareAcknowledgementsTest {
         types.put(Long.MAX_VALUE, null);
         ConsumerRecord<String, String> record = new ConsumerRecord<>("t", 0, 3, "", "");
         ShareAcknowledgements acknowledgements = new ShareAcknowledgements(
-                Map.of(PARTITION, new PartitionAcknowledgements<>(1, types, List.of(record))), new Acquisitions());
+                Map.of(PARTITION, new PartitionAcknowledgements<>(1, types, List.of(record))),
+                new Acquisitions(),
+                false);
 
         assertThat(acknowledgements.batches())
                 .containsExactly(Map.entry(
@@ -45,7 +47,7 @@ class ShareAcknowledgementsTest {
 
     @Test
     void emptyAcknowledgementsContainNoRecords() {
-        ShareAcknowledgements none = new ShareAcknowledgements(Map.of(), new Acquisitions());
+        ShareAcknowledgements none = new ShareAcknowledgements(Map.of(), new Acquisitions(), false);
         assertThat(none.isEmpty()).isTrue();
         assertThat(none.records()).isZero();
     }
@@ -55,7 +57,7 @@ class ShareAcknowledgementsTest {
         SortedMap<Long, @Nullable AcknowledgeType> types = new TreeMap<>(Map.of(3L, AcknowledgeType.REJECT));
         Acquisitions acquisitions = new Acquisitions();
         ShareAcknowledgements acknowledgements = new ShareAcknowledgements(
-                Map.of(PARTITION, new PartitionAcknowledgements<>(1, types, List.of())), acquisitions);
+                Map.of(PARTITION, new PartitionAcknowledgements<>(1, types, List.of())), acquisitions, false);
 
         acquisitions.receivedUnreadable("t", 0, 4);
         assertThat(acknowledgements.redeliveredPartitions()).isEmpty();

@@ -86,7 +86,7 @@ class TransactionalShareConsumerTest {
     @Test
     void withAnotherClientTransactionsFailAndNameTheClient() {
         MockShareConsumer<String, String> client = new MockShareConsumer<>();
-        TransactionalShareConsumer<String, String> consumer = new TransactionalShareConsumer<>("g", client);
+        TransactionalShareConsumer<String, String> consumer = new TransactionalShareConsumer<>("g", client, false);
         consumer.subscribe(List.of("t"));
         client.addRecord(new ConsumerRecord<>("t", 0, 7, "", "value"));
         ConsumerRecord<String, String> record =
@@ -102,7 +102,7 @@ class TransactionalShareConsumerTest {
     @Test
     void aRecordThatArrivesAgainAfterAFailedRenewalCannotBeAcknowledgedTwice() {
         MockShareConsumer<String, String> client = new MockShareConsumer<>();
-        TransactionalShareConsumer<String, String> consumer = new TransactionalShareConsumer<>("g", client);
+        TransactionalShareConsumer<String, String> consumer = new TransactionalShareConsumer<>("g", client, false);
         consumer.subscribe(List.of("t"));
         ConsumerRecord<String, String> first = new ConsumerRecord<>("t", 0, 7, "", "value");
         ConsumerRecord<String, String> second = new ConsumerRecord<>("t", 0, 7, "", "value");

@@ -18,6 +18,7 @@ public final class TestAcknowledgements {
                         partition,
                         new PartitionAcknowledgements<>(
                                 0, new TreeMap<>(Map.of(0L, AcknowledgeType.ACCEPT)), List.of())),
-                new Acquisitions());
+                new Acquisitions(),
+                false);
     }
 }

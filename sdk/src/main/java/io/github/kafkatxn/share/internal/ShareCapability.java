@@ -1,14 +1,25 @@
 package io.github.kafkatxn.share.internal;
 
+import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.admin.Features;
+import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.internal.Advice;
 import io.github.kafkatxn.result.internal.ErrorBuilder;
+import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.apache.kafka.clients.CommonClientConfigs;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
@@ -22,6 +33,8 @@ import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureK
 public final class ShareCapability {
     /** The reference cluster announces this feature. */
     private static final String FEATURE = "kip1289.draft.version";
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private ShareCapability() {}
 
@@ -48,6 +61,31 @@ public final class ShareCapability {
                         ? Optional.of("transaction.version 2 (it is " + transactions + ")")
                         : Optional.empty())
                 .map(ShareCapability::lacking);
+    }
+
+    /** {@return the {@link #refusal} for a strict consumer, or why its brokers have not answered} Waits. */
+    public static Optional<TxnError> ask(Map<String, Object> consumerProperties) {
+        Map<String, Object> properties = Bootstrap.connectionProperties(consumerProperties);
+        // Unlike a consumer, an admin client rejects a value below request.timeout.ms.
+        properties.remove(CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG);
+        try (ClusterAdmin admin = ClusterAdmin.lasting(properties, waited -> false)) {
+            Deadline deadline = Deadline.in(TIMEOUT);
+            return refusal(admin.repeat(deadline, () -> admin.features(deadline), Answer.Kind.UNAVAILABLE)
+                    .get());
+        } catch (KafkaException e) {
+            if (Thread.currentThread().isInterrupted()) {
+                throw new InterruptException("interrupted while asking the brokers whether they support KIP-1289");
+            }
+            TxnError error = ErrorClassifier.classify(Operation.POLL, e, Condition.NEW);
+            return Optional.of(ErrorBuilder.from(error)
+                    .detail("The consumer could not ask the brokers whether they support KIP-1289.")
+                    .nextStep(
+                            error.action() == Action.RETRY_CALL
+                                    ? "call createStrict again."
+                                    : Advice.forCaller(error, Advice.Caller.PROCESSOR)
+                                            .nextStep())
+                    .build());
+        }
     }
 
     private static TxnError lacking(String missing) {

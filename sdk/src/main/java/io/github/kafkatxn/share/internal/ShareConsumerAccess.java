@@ -1,20 +1,23 @@
 package io.github.kafkatxn.share.internal;
 
 import io.github.kafkatxn.internal.client.HeldBatches;
+import io.github.kafkatxn.share.ShareAcknowledgements;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the loop and the processor a part of a {@code TransactionalShareConsumer} that is no public API. The consumer
- * depends on this class, so the signatures name only its supertype. Thread-safe.
+ * Gives the producer, the loop and the processor a part of a {@code TransactionalShareConsumer} that is no public API.
+ * The consumer depends on this class, so the signatures name only its supertype. Thread-safe.
  */
 public final class ShareConsumerAccess {
     private static volatile @Nullable Accessor accessor;
 
-    /** Reads a private field of the consumer. */
+    /** Reads private fields of the consumer and of its acknowledgements. */
     public interface Accessor {
         @Nullable
         HeldBatches<?, ?> heldBatches(AutoCloseable consumer);
+
+        boolean isStrict(ShareAcknowledgements acknowledgements);
     }
 
     private ShareConsumerAccess() {}
@@ -22,6 +25,12 @@ public final class ShareConsumerAccess {
     /** The class of the consumer calls this when it is initialised, and so before any consumer exists. */
     public static void register(Accessor ofConsumers) {
         accessor = ofConsumers;
+    }
+
+    /** {@return whether the acknowledgements are from a consumer of {@code createStrict}} */
+    public static boolean isStrict(ShareAcknowledgements acknowledgements) {
+        Accessor registered = accessor;
+        return registered != null && registered.isStrict(acknowledgements);
     }
 
     /**
