@@ -18,7 +18,7 @@ jobs:
           - name: all targets
             run: .ci/run --all
           - name: Testcontainers
-            run: .ci/check-skips mvn -B -Pdocker -pl sdk-tests/contracts,sdk/spring-boot-starter -am verify
+            run: .ci/check-skips mvn -B -Pdocker -pl sdk-tests/contracts,sdk/spring-boot-starter,examples -am verify
           - name: Java 21
             java: 21
             run: .ci/check-skips mvn -B verify -DtotalsOnly=false

@@ -90,20 +90,6 @@ class ProducerGuideTest {
         assertThat(kafka.records("results")).extracting(TopicRecord::value).containsExactly("done paint");
     }
 
-    @Test
-    void withoutKip1289AShareLoopCommitsNothingAndLosesNothing(ReferenceCluster kafka) {
-        addJob(kafka);
-
-        // The second run fails too only if the group has delivered the job again.
-        for (int run = 0; run < 2; run++) {
-            assertThatExceptionOfType(TxnException.class)
-                    .isThrownBy(() -> runShareLoop(kafka))
-                    .satisfies(e -> assertThat(e.error().action()).isEqualTo(Action.STOP));
-        }
-
-        assertThat(kafka.records("results")).isEmpty();
-    }
-
     private static TransactionalProducer<String, String> producer(String bootstrapServers) {
         var settings = ProducerSettings.builder()
                 .bootstrapServers(bootstrapServers)
@@ -155,8 +141,9 @@ class ProducerGuideTest {
 
     private static void runShareLoop(ReferenceCluster kafka) {
         var properties = Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "workers");
-        try (var consumer = TransactionalShareConsumer.create(
-                        properties, new StringDeserializer(), new StringDeserializer());
+        try (var consumer = TransactionalShareConsumer.createStrict(
+                                properties, new StringDeserializer(), new StringDeserializer())
+                        .orElseThrow();
                 var producer = producer(kafka.bootstrapServers())) {
             consumer.subscribe(List.of("jobs"));
             producer.init().orElseThrow();

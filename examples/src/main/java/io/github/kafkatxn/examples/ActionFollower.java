@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -29,12 +30,13 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the single calls of the producer, follows each {@link Action} literally, and reports each error, also those of
- * a recovery. So it shows that the actions are sufficient. Use each object for one {@link #run()}.
+ * An application to copy: makes the single calls of the producer, and follows each {@link Action} with {@code abort} or
+ * {@code recreate()}. Its consumer stays in the group. It reports each error, also those of a recovery.
  */
-final class ActionFollower {
+public final class ActionFollower {
     private static final Duration PAUSE = Duration.ofMillis(100);
 
     private final KafkaConsumer<String, String> consumer;
@@ -43,10 +45,10 @@ final class ActionFollower {
     private final BooleanSupplier running;
     private TransactionalProducer<String, String> producer;
 
-    private Transaction<String, String> transaction;
+    private @Nullable Transaction<String, String> transaction;
 
     /**
-     * Prepares the loop.
+     * Prepares one {@link #run()}.
      *
      * @param consumerProperties bootstrap servers and group id, at least
      * @param topic the input
@@ -72,6 +74,30 @@ final class ActionFollower {
         properties.put("auto.offset.reset", "earliest");
         this.consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
         consumer.subscribe(List.of(topic));
+    }
+
+    /**
+     * Writes a record to {@code payments} for each one of {@code orders}, until the process is asked to stop.
+     *
+     * @param args bootstrap servers, and a name that no other running instance has
+     */
+    public static void main(String[] args) {
+        Launcher.run(args, ActionFollower::payOrders);
+    }
+
+    static void payOrders(String servers, String instance, BooleanSupplier running) {
+        var settings = ProducerSettings.builder()
+                .bootstrapServers(servers)
+                .transactionalId("payments-" + instance)
+                .build();
+        var follower = new ActionFollower(
+                Map.of("bootstrap.servers", servers, "group.id", "payments"),
+                "orders",
+                order -> new ProducerRecord<>("payments", order.key(), "paid " + order.value()),
+                settings,
+                error -> System.err.println(error.description()),
+                running);
+        follower.run();
     }
 
     /**
@@ -120,7 +146,7 @@ final class ActionFollower {
         LockSupport.parkNanos(PAUSE.toNanos()); // a temporary cause needs time to pass
         switch (error.action()) {
             case RETRY_CALL -> {} // repeat() has called again, until the loop was stopped
-            case ABORT_AND_REPLAY, ABORT_AND_RESET_POSITIONS -> repeat(transaction::abort);
+            case ABORT_AND_REPLAY, ABORT_AND_RESET_POSITIONS -> repeat(Objects.requireNonNull(transaction)::abort);
             case RECREATE -> producer = repeat(producer::recreate);
             case STOP -> throw new IllegalStateException(error.message(), error.cause());
         }

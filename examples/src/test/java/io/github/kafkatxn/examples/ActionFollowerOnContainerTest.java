@@ -1,0 +1,26 @@
+package io.github.kafkatxn.examples;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.testcontainers.DockerClientFactory;
+import org.testcontainers.kafka.KafkaContainer;
+
+@Tag("docker")
+class ActionFollowerOnContainerTest extends ActionFollowerContract {
+    @AutoClose
+    private final KafkaContainer kafka = new KafkaContainer("apache/kafka:4.4.0");
+
+    @BeforeEach
+    void start() {
+        assumeTrue(DockerClientFactory.instance().isDockerAvailable(), "Docker is not available");
+        kafka.start();
+    }
+
+    @Override
+    String bootstrapServers() {
+        return kafka.getBootstrapServers();
+    }
+}
