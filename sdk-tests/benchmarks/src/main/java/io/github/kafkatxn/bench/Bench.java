@@ -10,13 +10,13 @@ final class Bench {
             Arguments: [ROUNDS] BENCHMARK...
             ROUNDS is from 1 to 99, default 5. Times are for 5 rounds on 2 cores.
 
-            frontier   compares the candidates on one broker, 24 minutes: processor, loop, record-loop, spring, spring-tuned, streams,
-                       streams-tuned and plain. Name parts of it to run only those:
+            frontier   compares the candidates on one broker, 28 minutes: processor, loop, record-loop, spring, spring-tuned,
+                       spring-record, streams, streams-tuned and plain. Name parts of it to run only those:
                        full      records/s in a backlog, 3 minutes
                        process   time, CPU and memory of a new JVM of 256 MB for a backlog, 9 minutes
                        rate      delay and broker CPU at 50, 2,000 and 20,000 records/s, 8 minutes
-                       poison    records/s of the processor with 1 % bad records and a dead-letter topic, 1 minute
-                       parallel  records/s of a transform that waits 5 ms, parallelism(100), 1 minute
+                       poison    records/s with 1 % bad records and a dead-letter topic, 3 minutes
+                       parallel  records/s of a transform that waits 5 ms, with several threads, 4 minutes
             shapes     compares them in the shapes of production, 27 minutes. Name parts of it to run only those:
                        backlog   records/s, 12 minutes; or one of backlog-json (JSON of 1 KB), backlog-wide (256 output
                                  partitions), backlog-large (records of 10 KB) and backlog-distant (a round trip of 20 ms)
@@ -43,6 +43,9 @@ final class Bench {
 
             -Dbench.only=REGEX   measures only the candidates with a matching name, such as processor
             -Dbench.jvm=OPTIONS  makes Maven pass options to the JVM of the benchmark, such as -XX:StartFlightRecording
+                                 or these two:
+            -Dbench.records=N    the size of a backlog of small records, default 3000000
+            -Dbench.warmUp=N     the seconds of the first warm-up of frontier and shapes, default 50; at least one round
             """;
 
     private static final List<String> BENCHMARKS = List.of(

@@ -26,13 +26,17 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.common.serialization.Serde;
+import org.apache.kafka.common.serialization.Serdes;
 
 /** The broker of a benchmark, with its topics. */
 final class Broker implements AutoCloseable {
-    /** The first byte of a record that {@link ProcessorCopy} cannot deserialize. */
-    static final byte BAD = 'B';
+    /** The first byte of a record that {@link #rejectingSerde} cannot deserialize. */
+    private static final byte BAD = 'B';
 
     private final String bootstrapServers;
     private final String distantServers;
@@ -167,12 +171,34 @@ final class Broker implements AutoCloseable {
 
     /** {@return the sum of the end offsets of a topic} Transaction markers also have offsets. */
     long endOffsets(String topic) throws Exception {
+        return endOffsets(topic, IsolationLevel.READ_COMMITTED);
+    }
+
+    private long endOffsets(String topic, IsolationLevel level) throws Exception {
         Map<TopicPartition, OffsetSpec> latest =
                 partitions(topic).stream().collect(Collectors.toMap(p -> p, p -> OffsetSpec.latest()));
-        ListOffsetsOptions committed = new ListOffsetsOptions(IsolationLevel.READ_COMMITTED);
-        return admin.listOffsets(latest, committed).all().get().values().stream()
+        return admin.listOffsets(latest, new ListOffsetsOptions(level)).all().get().values().stream()
                 .mapToLong(ListOffsetsResultInfo::offset)
                 .sum();
+    }
+
+    /** {@return the number of records that a {@code read_committed} consumer finds} Waits for open transactions. */
+    long countCommitted(String topic) throws Exception {
+        Map<String, Object> properties = new HashMap<>(connection);
+        properties.putAll(Map.of("group.protocol", "classic", "max.poll.records", 20_000, "receive.buffer.bytes", -1));
+        long end = endOffsets(topic, IsolationLevel.READ_UNCOMMITTED);
+        long deadline = System.nanoTime() + Duration.ofMinutes(2).toNanos();
+        long count = 0;
+        try (var consumer = Clients.consumer(bootstrapServers, topic, properties)) {
+            consumer.assign(partitions(topic));
+            while (partitions(topic).stream().mapToLong(consumer::position).sum() < end) {
+                if (System.nanoTime() - deadline > 0) {
+                    throw new IllegalStateException("Could not read " + topic + " to its end");
+                }
+                count += consumer.poll(Duration.ofMillis(100)).count();
+            }
+        }
+        return count;
     }
 
     void deleteTopic(String topic) throws Exception {
@@ -188,7 +214,7 @@ final class Broker implements AutoCloseable {
      * Creates a topic with records of 100 bytes in all partitions.
      *
      * @param records the number of records
-     * @param badPercent the percentage of records that {@link ProcessorCopy#withDeadLetters} cannot deserialize
+     * @param badPercent the percentage of records that {@link #rejectingSerde} cannot deserialize
      */
     String newInput(int records, int badPercent) throws Exception {
         return newInput(Shape.SIMPLE, records, badPercent);
@@ -214,6 +240,15 @@ final class Broker implements AutoCloseable {
             throw new IllegalStateException("Could not write " + records + " records to " + topic);
         }
         return topic;
+    }
+
+    static Serde<byte[]> rejectingSerde() {
+        return Serdes.serdeFrom(new ByteArraySerializer(), (topic, value) -> {
+            if (value[0] == BAD) {
+                throw new SerializationException("not a record of this topic");
+            }
+            return value;
+        });
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.bench;
 
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -11,6 +12,7 @@ enum Candidate {
     LOOP("loop", "TransactionalLoop"),
     RECORD_LOOP("record-loop", "RecordLoop"),
     SPRING_TUNED("spring-tuned", "spring-kafka, tuned"),
+    SPRING_RECORD("spring-record", "spring-kafka, a record listener"),
     STREAMS_TUNED("streams-tuned", "Kafka Streams, tuned"),
     SPRING("spring", "spring-kafka, defaults"),
     STREAMS("streams", "Kafka Streams, defaults"),
@@ -32,6 +34,7 @@ enum Candidate {
             case LOOP -> LoopCopy.withDefaults(shape.values());
             case RECORD_LOOP -> LoopCopy.oneAtATime(shape.values());
             case SPRING_TUNED -> SpringCopy.tuned(shape, shape.values());
+            case SPRING_RECORD -> SpringCopy.recordListener(shape, shape.values());
             case STREAMS_TUNED -> StreamsCopy.tuned(shape);
             case SPRING -> SpringCopy.withDefaults(shape.values());
             case STREAMS -> StreamsCopy.withDefaults(shape.values());
@@ -40,10 +43,12 @@ enum Candidate {
     }
 
     /** {@return the copies of the {@linkplain Rounds#selected selected} candidates, by their ids} */
-    static Map<String, Copy> selected(Shape shape) {
+    static Map<String, Copy> selected(Shape shape, Candidate... except) {
         Map<String, Copy> copies = new LinkedHashMap<>();
         for (Candidate candidate : values()) {
-            copies.put(candidate.id, candidate.copy(shape));
+            if (!List.of(except).contains(candidate)) {
+                copies.put(candidate.id, candidate.copy(shape));
+            }
         }
         return Rounds.selected(copies);
     }

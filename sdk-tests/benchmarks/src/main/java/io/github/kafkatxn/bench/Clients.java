@@ -11,6 +11,9 @@ import org.apache.kafka.common.serialization.Serializer;
 
 /** Plain Kafka clients. By default, they leave the bytes of a record as they are. */
 final class Clients {
+    /** Lets several members divide the partitions before a measurement begins. */
+    static final int QUICK_HEARTBEAT_MILLIS = 200;
+
     private Clients() {}
 
     /** {@return whether the peers need their settings for a {@link WholeProcess}} */

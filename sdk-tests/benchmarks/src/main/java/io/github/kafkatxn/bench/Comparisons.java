@@ -13,17 +13,18 @@ import org.jspecify.annotations.Nullable;
 /** Compares each {@link Candidate} with the others, in a backlog or at fixed rates. */
 final class Comparisons {
     /** Small records for a backlog that outlasts a measurement on 2 cores. */
-    static final int RECORDS = 3_000_000;
+    static final int RECORDS = Integer.getInteger("bench.records", 3_000_000);
 
     /** Slow candidates need no more time than quick ones. In so short a time, a slow start would weigh too much. */
-    private static final Throughput.Window WINDOW = new Throughput.Window(Duration.ofSeconds(1), Duration.ofSeconds(2));
+    static final Throughput.Window WINDOW = new Throughput.Window(Duration.ofSeconds(1), Duration.ofSeconds(2));
 
     private static final Duration RAMP_UP = Duration.ofSeconds(1);
 
     /** The JIT compilers of the clients and of the brokers are busy this long. That slows down copies with threads. */
-    private static final Duration FIRST_WARM_UP = Duration.ofSeconds(50);
+    private static final Duration FIRST_WARM_UP = Duration.ofSeconds(Integer.getInteger("bench.warmUp", 50));
 
-    private static final Duration WARM_UP_OF_CLUSTER = Duration.ofSeconds(30);
+    private static final Duration WARM_UP_OF_CLUSTER =
+            FIRST_WARM_UP.multipliedBy(3).dividedBy(5);
 
     private final int rounds;
     private @Nullable Broker warm;
@@ -39,17 +40,29 @@ final class Comparisons {
         Candidate.selected(shape)
                 .forEach((id, copy) ->
                         candidates.put(id, () -> Throughput.ofConsumerGroup(broker, shape, copy, input, WINDOW)));
-        Rounds.warmUp(part, warmUp(broker), candidates);
-        Rounds<Long> measured = Rounds.run(part + ", records/s", 0, rounds, candidates);
+        Rounds<Long> measured = speeds(report, part, broker, candidates);
         broker.deleteTopic(input);
         for (Candidate candidate : Candidate.values()) {
             if (candidate != PLAIN) {
                 report.addRatios(part + " " + candidate.id, measured.ratios(candidate.id, PLAIN.id, Long::doubleValue));
             }
         }
-        report.addSpread(part + " " + PLAIN.id + " records/s", measured.spread(PLAIN.id, Long::doubleValue), 0);
         for (Candidate peer : List.of(Candidate.SPRING_TUNED, Candidate.STREAMS_TUNED)) {
             report.addRatios(part + " processor/" + peer.id, measured.ratios(PROCESSOR.id, peer.id, Long::doubleValue));
+        }
+        report.addRatios(
+                part + " record-loop/spring-record",
+                measured.ratios(Candidate.RECORD_LOOP.id, Candidate.SPRING_RECORD.id, Long::doubleValue));
+        return measured;
+    }
+
+    /** Warms up, and reports the records per second of each candidate. */
+    Rounds<Long> speeds(Report report, String part, Broker broker, Map<String, Callable<Long>> candidates)
+            throws Exception {
+        Rounds.warmUp(part, warmUp(broker), candidates);
+        Rounds<Long> measured = Rounds.run(part + ", records/s", 0, rounds, candidates);
+        for (String id : candidates.keySet()) {
+            report.addSpread(part + " " + id + " records/s", measured.spread(id, Long::doubleValue), 0);
         }
         return measured;
     }
@@ -58,7 +71,9 @@ final class Comparisons {
     void fixedRates(Report report, String part, Broker broker, Shape shape, int... rates) throws Exception {
         Map<String, SteadyLoad> loads = new LinkedHashMap<>();
         try {
-            for (Map.Entry<String, Copy> copy : Candidate.selected(shape).entrySet()) {
+            // With one transaction for each record, a listener falls ever further behind these rates.
+            for (Map.Entry<String, Copy> copy :
+                    Candidate.selected(shape, Candidate.SPRING_RECORD).entrySet()) {
                 loads.put(copy.getKey(), new SteadyLoad(broker, shape, copy.getValue()));
             }
             for (int rate : rates) {

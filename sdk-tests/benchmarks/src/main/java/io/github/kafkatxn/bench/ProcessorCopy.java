@@ -8,8 +8,6 @@ import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.TransactionListener;
 import java.time.Duration;
 import java.util.Map;
-import org.apache.kafka.common.errors.SerializationException;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
 
@@ -22,7 +20,7 @@ final class ProcessorCopy {
                 ExactlyOnceProcessor.builder(bootstrapServers, group),
                 Topic.of(input, Serdes::ByteArray, () -> values),
                 Topic.of(output, Serdes::ByteArray, () -> values),
-                0);
+                false);
     }
 
     /** Gives the properties to all its clients, and reports each transaction to the listener. */
@@ -30,26 +28,26 @@ final class ProcessorCopy {
         return (bootstrapServers, group, input, output) -> {
             var builder = ExactlyOnceProcessor.builder(bootstrapServers, group).transactionListener(listener);
             properties.forEach(builder::clientProperty);
-            return start(builder, bytes(input), bytes(output), 0);
+            return start(builder, bytes(input), bytes(output), false);
         };
     }
 
-    /** Each transform waits, for example for a database. */
-    static Copy withSlowTransform(int waitMillis, int parallelism) {
+    /** Each transform makes a {@link SlowCall}. */
+    static Copy withSlowTransform(int parallelism) {
         return (bootstrapServers, group, input, output) -> start(
                 ExactlyOnceProcessor.builder(bootstrapServers, group).parallelism(parallelism),
                 bytes(input),
                 bytes(output),
-                waitMillis);
+                true);
     }
 
     /** Sends the bad records of {@link Broker#newInput} to a dead-letter topic, because it cannot deserialize them. */
     static Copy withDeadLetters(String deadLetterTopic) {
         return (bootstrapServers, group, input, output) -> start(
                 ExactlyOnceProcessor.builder(bootstrapServers, group).deadLetterTopic(deadLetterTopic),
-                Topic.of(input, Serdes::ByteArray, ProcessorCopy::rejectingSerde),
+                Topic.of(input, Serdes::ByteArray, Broker::rejectingSerde),
                 bytes(output),
-                0);
+                false);
     }
 
     /** Without a ledger, it is exactly-once only if the broker supports share acknowledgements in transactions. */
@@ -72,10 +70,10 @@ final class ProcessorCopy {
             ProcessorBuilder<? extends Processor> builder,
             Topic<byte[], V> input,
             Topic<byte[], V> output,
-            int waitMillis) {
+            boolean slow) {
         Processor processor = builder.on(input, (record, outputs) -> {
-                    if (waitMillis > 0) {
-                        Thread.sleep(waitMillis);
+                    if (slow) {
+                        SlowCall.make();
                     }
                     outputs.send(output, record.key(), record.value());
                 })
@@ -86,14 +84,5 @@ final class ProcessorCopy {
 
     static Topic<byte[], byte[]> bytes(String topic) {
         return Topic.of(topic, Serdes::ByteArray, Serdes::ByteArray);
-    }
-
-    private static Serde<byte[]> rejectingSerde() {
-        return Serdes.serdeFrom(new ByteArraySerializer(), (topic, value) -> {
-            if (value[0] == Broker.BAD) {
-                throw new SerializationException("not a record of this topic");
-            }
-            return value;
-        });
     }
 }

@@ -13,11 +13,12 @@ record WholeProcess(double seconds, CopyProcess.Usage usage) {
     private static final List<String> OPTIONS = List.of("-Xmx256m", "-XX:+UseG1GC", "-XX:+ExitOnOutOfMemoryError");
     private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(3);
 
-    /** With their defaults, the peers would need minutes for each round. */
+    /** With their defaults, or with one transaction for each record, the peers would need minutes for each round. */
     static void compare(Report report, Broker broker, int rounds) throws Exception {
         String input = broker.newInput(Comparisons.RECORDS, 0);
         Map<String, Callable<WholeProcess>> candidates = new LinkedHashMap<>();
-        for (Candidate candidate : EnumSet.complementOf(EnumSet.of(Candidate.SPRING, Candidate.STREAMS))) {
+        for (Candidate candidate :
+                EnumSet.complementOf(EnumSet.of(Candidate.SPRING, Candidate.SPRING_RECORD, Candidate.STREAMS))) {
             candidates.put(candidate.id, () -> measure(broker, candidate, OPTIONS, input));
         }
         System.out.println("process, warm-up of the broker: " + measure(broker, Candidate.LOOP, OPTIONS, input));
@@ -49,7 +50,13 @@ record WholeProcess(double seconds, CopyProcess.Usage usage) {
                 // Each question costs the broker some CPU.
                 Thread.sleep(100);
             }
-            return new WholeProcess((System.nanoTime() - start) / 1e9, copy.usage());
+            WholeProcess measured = new WholeProcess((System.nanoTime() - start) / 1e9, copy.usage());
+            long outputs = broker.countCommitted(output);
+            if (outputs != Comparisons.RECORDS) {
+                throw new IllegalStateException(candidate.title + " has written " + outputs + " outputs for "
+                        + Comparisons.RECORDS + " records");
+            }
+            return measured;
         } finally {
             copy.kill();
             broker.deleteTopic(output);

@@ -121,6 +121,7 @@ final class SoakWriters {
     }
 
     /** Aborts some batches on purpose: a late or missing marker shows only between different outcomes. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The commit fails if a record was not sent.
     private void write(Transaction<String, Integer> transaction) {
         int number = batches.incrementAndGet();
         ResultCheck.records(transaction.transactionalId(), number).forEach(transaction::send);
