@@ -2,6 +2,7 @@ package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.client.SharedHeap;
 import io.github.kafkatxn.internal.topic.PollLimit;
+import io.github.kafkatxn.loop.internal.Positions;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.LongSupplier;

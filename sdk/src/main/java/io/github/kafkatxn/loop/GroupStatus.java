@@ -4,6 +4,8 @@ import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.Answers;
 import io.github.kafkatxn.internal.topic.PartitionEnds;
 import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.loop.internal.PartitionPosition;
+import io.github.kafkatxn.loop.internal.SuspectRecords;
 import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.processor.PartitionStatus.Wait;
 import io.github.kafkatxn.processor.WaitReason;
@@ -41,7 +43,7 @@ final class GroupStatus {
         ends.retainAll(partitions);
         ends.idleAt(
                 positions.stream()
-                        .filter(position -> !position.paused && position.waiting() == 0)
+                        .filter(position -> !position.isPaused() && position.waiting() == 0)
                         .collect(Collectors.toMap(position -> position.partition, PartitionPosition::offset)),
                 System.nanoTime());
         return parts.admin
@@ -51,19 +53,21 @@ final class GroupStatus {
                 .map(Answers::values);
     }
 
-    /** The argument is the outage for which all partitions wait, or null. */
-    void publish(@Nullable Suspicion ofAll) {
+    void publish(@Nullable SuspectRecords outageOfAll) {
         if (!positions.isEmpty()) {
             question.poll(LAG_INTERVAL).flatMap(Answer::value).ifPresent(found -> found.forEach(ends::put));
         }
         parts.status.publish(positions.stream()
                 .map(each -> new PartitionStatus(
-                        each.partition, each.offset(), ends.lag(each.partition, each.offset()), waitOf(each, ofAll)))
+                        each.partition,
+                        each.offset(),
+                        ends.lag(each.partition, each.offset()),
+                        waitOf(each, outageOfAll)))
                 .toList());
     }
 
-    private @Nullable Wait waitOf(PartitionPosition<?, ?> position, @Nullable Suspicion ofAll) {
-        Suspicion suspicion = position.suspicion() != null ? position.suspicion() : ofAll;
+    private @Nullable Wait waitOf(PartitionPosition<?, ?> position, @Nullable SuspectRecords outageOfAll) {
+        SuspectRecords suspicion = position.suspicion() != null ? position.suspicion() : outageOfAll;
         if (suspicion != null) {
             return LoopStatus.waitOf(suspicion, position.offset());
         }

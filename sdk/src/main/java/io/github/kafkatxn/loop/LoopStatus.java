@@ -1,5 +1,7 @@
 package io.github.kafkatxn.loop;
 
+import io.github.kafkatxn.loop.internal.LettersInARow;
+import io.github.kafkatxn.loop.internal.SuspectRecords;
 import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.processor.PartitionStatus.Wait;
 import io.github.kafkatxn.processor.WaitReason;
@@ -107,7 +109,7 @@ final class LoopStatus {
                 : new Wait(status.position(), WaitReason.COMMIT, cluster.since, cluster.failure, null);
     }
 
-    static Wait waitOf(Suspicion suspicion, long position) {
+    static Wait waitOf(SuspectRecords suspicion, long position) {
         Throwable failure = suspicion.cause().failure();
         return new Wait(
                 Math.max(position, suspicion.from()),

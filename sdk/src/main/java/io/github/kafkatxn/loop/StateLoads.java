@@ -1,6 +1,7 @@
 package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.loop.internal.ListenerCalls;
 import io.github.kafkatxn.result.Operation;
 import java.time.Duration;
 import java.util.HashMap;
@@ -16,9 +17,9 @@ final class StateLoads {
     private final Map<TopicPartition, Integer> slowLoads = new HashMap<>();
 
     private final LoopParts<?, ?> parts;
-    private final StateEvents events;
+    private final ListenerCalls events;
 
-    StateLoads(LoopParts<?, ?> parts, StateEvents events) {
+    StateLoads(LoopParts<?, ?> parts, ListenerCalls events) {
         this.parts = parts;
         this.events = events;
     }

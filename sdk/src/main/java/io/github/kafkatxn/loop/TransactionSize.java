@@ -35,8 +35,8 @@ final class TransactionSize {
     /** Under the rate limit of another system, a large transaction would use up all calls and then abort. */
     private int ofFailures = Integer.MAX_VALUE;
 
-    TransactionSize(int largest, boolean shareGroup) {
-        this.workTime = new WorkTime(!shareGroup);
+    TransactionSize(int largest, LoopForm form) {
+        this.workTime = new WorkTime(form);
         this.largest = largest;
     }
 

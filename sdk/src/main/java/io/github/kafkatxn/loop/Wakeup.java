@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * instead hit any later call of the consumer, such as one in a recovery. Thread-safe.
  */
 final class Wakeup {
+    static final Duration FOR_EVER = Duration.ofDays(100 * 365);
     static final Duration STEP = Duration.ofMillis(100);
 
     private volatile boolean set;
@@ -48,7 +49,7 @@ final class Wakeup {
     }
 
     /** @throws InterruptException if the thread is interrupted, also with a duration of zero */
-    synchronized void pause(Duration duration) {
+    synchronized void sleep(Duration duration) {
         Deadline end = Deadline.in(duration);
         try {
             if (Thread.interrupted()) {

@@ -20,7 +20,7 @@ class TransactionSizeTest {
     private static final TimeLimit LIMIT = new TimeLimit("max.poll.interval.ms", ofSeconds(40));
     private static final TxnError REMOVED = LoopErrors.abortable(Action.ABORT_AND_REPLAY, new CommitFailedException());
 
-    private final TransactionSize size = new TransactionSize(Integer.MAX_VALUE, false);
+    private final TransactionSize size = new TransactionSize(Integer.MAX_VALUE, LoopForm.LISTS);
 
     @Test
     void slowWorkGetsAQuarterOfTheLimitBeforeItFails() {
@@ -30,9 +30,9 @@ class TransactionSizeTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, 0", "false, 10"})
-    void recordsOfUnevenTimesRarelyExceedTheLimit(boolean shareGroup, int mostOverruns) {
-        TransactionSize uneven = new TransactionSize(500, shareGroup);
+    @CsvSource({"SHARE_GROUP, 0", "LISTS, 10"})
+    void recordsOfUnevenTimesRarelyExceedTheLimit(LoopForm form, int mostOverruns) {
+        TransactionSize uneven = new TransactionSize(500, form);
         SplittableRandom random = new SplittableRandom(1);
         int overruns = 0;
         for (int transaction = 0; transaction < 2000; transaction++) {

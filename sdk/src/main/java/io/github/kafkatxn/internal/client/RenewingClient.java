@@ -11,8 +11,8 @@ import org.apache.kafka.common.Metric;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates a client when it is first needed, and replaces it when its {@link ClientRenewal} is due. Thread-safe. A close
- * takes no lock, because it must not wait while another thread reads key stores or resolves host names.
+ * Creates a client when it is first needed, and replaces it when its {@link ClientReplacement} is due. Thread-safe. A
+ * close takes no lock, because it must not wait while another thread reads key stores or resolves host names.
  *
  * @param <T> the type of the client
  */
@@ -24,7 +24,7 @@ public final class RenewingClient<T> {
     private final ReentrantLock lock = new ReentrantLock();
 
     /** Only the thread that holds the lock uses it. */
-    private final ClientRenewal renewal;
+    private final ClientReplacement replacement;
 
     private volatile @Nullable T client;
     private volatile boolean closed;
@@ -46,7 +46,7 @@ public final class RenewingClient<T> {
         this.factory = factory;
         this.metrics = metrics;
         this.closer = closer;
-        this.renewal = new ClientRenewal(name);
+        this.replacement = new ClientReplacement(name);
     }
 
     /**
@@ -68,7 +68,7 @@ public final class RenewingClient<T> {
         boolean interrupted = Thread.interrupted();
         try {
             T current = client;
-            if (current != null && renewal.beginIfDue()) {
+            if (current != null && replacement.beginIfDue()) {
                 // First, because both clients would register their metrics with the same client id.
                 closer.accept(current, Duration.ZERO);
                 client = null;
@@ -93,7 +93,7 @@ public final class RenewingClient<T> {
         requireOpen();
         T created = factory.get();
         client = created;
-        renewal.watch(metrics.apply(created));
+        replacement.watch(metrics.apply(created));
         if (closed) {
             closer.accept(created, Duration.ZERO);
         }

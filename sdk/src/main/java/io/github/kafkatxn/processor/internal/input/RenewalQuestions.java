@@ -1,8 +1,8 @@
 package io.github.kafkatxn.processor.internal.input;
 
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
+import io.github.kafkatxn.processor.internal.core.OffsetRenewals;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
-import io.github.kafkatxn.processor.internal.core.Renewals;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
@@ -16,7 +16,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 
-/** Reads the stable offsets that {@link Renewals} needs. Only the thread of the lane uses it, and never waits. */
+/** Reads the stable offsets that {@link OffsetRenewals} needs. Only the thread of the lane uses it, and never waits. */
 final class RenewalQuestions {
     private static final Logger LOG = ProcessorLog.LOGGER;
     private static final Duration INTERVAL = Duration.ofMillis(200);

@@ -1,8 +1,8 @@
 package io.github.kafkatxn.processor.internal.simulation;
 
 import io.github.kafkatxn.processor.internal.core.LaneCore;
+import io.github.kafkatxn.processor.internal.core.OffsetRenewals;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
-import io.github.kafkatxn.processor.internal.core.Renewals;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -13,7 +13,7 @@ final class SimulatedRenewals {
 
     private final World world;
     private final ModelCluster cluster;
-    private final Renewals renewals;
+    private final OffsetRenewals renewals;
     private final Ledger ledger;
 
     SimulatedRenewals(World world, ModelCluster cluster, LaneCore core, Ledger ledger) {

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An owner without a recovery of its own uses {@link RenewingClient}. Not thread-safe.
  */
-public final class ClientRenewal {
-    private static final Logger LOG = LoggerFactory.getLogger(ClientRenewal.class);
+public final class ClientReplacement {
+    private static final Logger LOG = LoggerFactory.getLogger(ClientReplacement.class);
     private static final Set<String> REFUSALS = Set.of("failed-authentication-total", "failed-reauthentication-total");
     private static final long FIRST_DELAY = Duration.ofMillis(200).toNanos();
     private static final long LONGEST_DELAY = Duration.ofSeconds(10).toNanos();
@@ -40,11 +40,11 @@ public final class ClientRenewal {
      *
      * @param name the client in a log line, such as "the producer web/1"
      */
-    public ClientRenewal(String name) {
+    public ClientReplacement(String name) {
         this(name, System::nanoTime);
     }
 
-    ClientRenewal(String name, LongSupplier nanos) {
+    ClientReplacement(String name, LongSupplier nanos) {
         this.name = name;
         this.nanos = nanos;
     }

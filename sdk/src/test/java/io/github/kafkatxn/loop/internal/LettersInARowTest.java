@@ -1,4 +1,4 @@
-package io.github.kafkatxn.loop;
+package io.github.kafkatxn.loop.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

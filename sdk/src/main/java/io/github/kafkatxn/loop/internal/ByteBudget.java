@@ -1,4 +1,4 @@
-package io.github.kafkatxn.loop;
+package io.github.kafkatxn.loop.internal;
 
 import io.github.kafkatxn.internal.group.RecordMemory;
 import java.util.Collection;
@@ -15,7 +15,7 @@ import org.apache.kafka.common.TopicPartition;
  * <p>The latest failures come first, because most failures pass soon. Over the budget, a partition keeps only its first
  * record. If those are too large as well, it keeps none while it backs off.
  */
-final class ByteBudget {
+public final class ByteBudget {
     private final LongSupplier heap;
     private final int fetchBytes;
 
@@ -25,7 +25,7 @@ final class ByteBudget {
      * @param heap its part of the heap
      * @param fetchBytes {@code fetch.max.bytes}. The fetch of one partition keeps the whole response in memory
      */
-    ByteBudget(LongSupplier heap, int fetchBytes) {
+    public ByteBudget(LongSupplier heap, int fetchBytes) {
         this.heap = heap;
         this.fetchBytes = Math.max(1, fetchBytes);
     }

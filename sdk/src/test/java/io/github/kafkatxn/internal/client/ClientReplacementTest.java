@@ -8,22 +8,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class ClientRenewalTest {
+class ClientReplacementTest {
     private final LoginMetrics logins = new LoginMetrics();
     private Duration now = Duration.ofDays(-1);
-    private final ClientRenewal renewal = new ClientRenewal("the producer", () -> now.toNanos());
+    private final ClientReplacement replacement = new ClientReplacement("the producer", () -> now.toNanos());
 
     @ParameterizedTest
     @ValueSource(strings = {"failed-authentication-total", "failed-reauthentication-total"})
     void onlyARefusedClientIsReplaced(String metric) {
-        renewal.watch(logins.all());
-        assertThat(renewal.beginIfDue()).isFalse();
+        replacement.watch(logins.all());
+        assertThat(replacement.beginIfDue()).isFalse();
 
         logins.refuse(metric);
 
-        assertThat(renewal.beginIfDue()).isTrue();
+        assertThat(replacement.beginIfDue()).isTrue();
         now = now.plusHours(1);
-        assertThat(renewal.beginIfDue()).as("again for the same client").isFalse();
+        assertThat(replacement.beginIfDue()).as("again for the same client").isFalse();
     }
 
     @Test
@@ -37,19 +37,19 @@ class ClientRenewalTest {
         for (int client = 0; client < 9; client++) {
             millisOfRefusedClient();
         }
-        renewal.watch(logins.all());
+        replacement.watch(logins.all());
         now = now.plusHours(1);
 
-        assertThat(renewal.beginIfDue()).isTrue();
+        assertThat(replacement.beginIfDue()).isTrue();
         assertThat(millisOfRefusedClient()).isEqualTo(200);
     }
 
     /** {@return how long a client stays whose first login is refused} */
     private long millisOfRefusedClient() {
         Duration created = now;
-        renewal.watch(logins.all());
+        replacement.watch(logins.all());
         logins.refuse("failed-authentication-total");
-        while (!renewal.beginIfDue()) {
+        while (!replacement.beginIfDue()) {
             now = now.plusMillis(100);
         }
         return now.minus(created).toMillis();

@@ -1,5 +1,6 @@
-package io.github.kafkatxn.loop;
+package io.github.kafkatxn.loop.internal;
 
+import io.github.kafkatxn.loop.LoopListener;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -16,7 +17,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
 /** Calls each {@link LoopListener} in the order that it is promised. No method throws. */
-final class StateEvents {
+public final class ListenerCalls {
     private final Set<TopicPartition> announced = new HashSet<>();
 
     /** These changes wait for the outcome of the work. */
@@ -28,7 +29,7 @@ final class StateEvents {
     private List<LoopListener> listeners;
     private boolean owesOutcome;
 
-    StateEvents(List<LoopListener> listeners, Consumer<Throwable> onFailure) {
+    public ListenerCalls(List<LoopListener> listeners, Consumer<Throwable> onFailure) {
         this.listeners = listeners;
         this.onFailure = onFailure;
     }
@@ -44,12 +45,12 @@ final class StateEvents {
     }
 
     /** {@return whether {@link #announceNext} has a partition} */
-    boolean hasArrivals() {
+    public boolean hasArrivals() {
         return !owesOutcome && !arrived.isEmpty();
     }
 
     /** Calls {@code onAssigned} for one partition, and returns that. A listener can need long to load its state. */
-    TopicPartition announceNext() {
+    public TopicPartition announceNext() {
         TopicPartition partition = arrived.keySet().iterator().next();
         long offset = Objects.requireNonNull(arrived.remove(partition)).getAsLong();
         tell("onAssigned for " + partition, each -> each.onAssigned(partition, offset));

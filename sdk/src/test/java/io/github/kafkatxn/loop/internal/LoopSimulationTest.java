@@ -1,4 +1,4 @@
-package io.github.kafkatxn.loop;
+package io.github.kafkatxn.loop.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,7 +7,8 @@ import io.github.kafkatxn.internal.group.OffsetRenewal;
 import io.github.kafkatxn.internal.group.OffsetReset;
 import io.github.kafkatxn.internal.group.PartitionStart;
 import io.github.kafkatxn.internal.group.PartitionStart.Reason;
-import io.github.kafkatxn.loop.PartitionPosition.Stage;
+import io.github.kafkatxn.loop.LoopListener;
+import io.github.kafkatxn.loop.internal.PartitionPosition.Stage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -25,6 +26,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
@@ -60,14 +62,14 @@ class LoopSimulationTest {
         }
     }
 
-    private final class Run implements LoopListener {
+    private final class Run implements LoopListener, OffsetStore {
         private final SplittableRandom random;
         private final List<ModelPartition> partitions =
                 IntStream.range(0, 3).mapToObj(ModelPartition::new).toList();
         private final ModelConsumer consumer;
         private final Positions<String, String> positions;
         private final boolean oneAtATime;
-        private final StateEvents events = new StateEvents(List.of(this), failure -> {
+        private final ListenerCalls events = new ListenerCalls(List.of(this), failure -> {
             throw new AssertionError(failure);
         });
         private final Map<PartitionPosition<String, String>, Long> searches = new LinkedHashMap<>();
@@ -77,6 +79,7 @@ class LoopSimulationTest {
         private final Map<TopicPartition, Integer> safe = new HashMap<>();
 
         private final Map<TopicPartition, Integer> counters = new HashMap<>();
+        private Set<TopicPartition> newPositions = Set.of();
         private boolean awaitsOutcome;
         private boolean faults = true;
         private long now;
@@ -238,24 +241,47 @@ class LoopSimulationTest {
         }
 
         private boolean storePositions() {
-            var offsets = positions.renewals(
-                    asked -> happens(3) && model(asked.get(0)).offset() > 0
-                            ? Map.of(asked.get(0), new OffsetAndMetadata(0))
-                            : offsets(asked),
-                    now);
+            try {
+                positions.storePositions(this, () -> now);
+                return true;
+            } catch (KafkaException e) {
+                return false;
+            }
+        }
+
+        @Override
+        public Map<TopicPartition, OffsetAndMetadata> marked(Map<TopicPartition, OffsetAndMetadata> offsets) {
+            newPositions = Set.copyOf(offsets.keySet());
+            return offsets;
+        }
+
+        @Override
+        public boolean mayRenew() {
+            return !happens(5);
+        }
+
+        @Override
+        public Map<TopicPartition, OffsetAndMetadata> stableOffsets(List<TopicPartition> asked) {
+            return happens(3) && model(asked.get(0)).offset() > 0
+                    ? Map.of(asked.get(0), new OffsetAndMetadata(0))
+                    : offsets(asked);
+        }
+
+        @Override
+        public void commit(Map<TopicPartition, OffsetAndMetadata> offsets) {
             offsets.forEach((partition, offset) -> {
-                seen.add("renewal");
-                assertThat(offset).as("the repeated offset").isEqualTo(model(partition).committed);
+                if (!newPositions.contains(partition)) {
+                    seen.add("renewal");
+                    assertThat(offset).as("the repeated offset").isEqualTo(model(partition).committed);
+                }
             });
-            offsets.putAll(positions.unstored(now));
-            boolean fails = !offsets.isEmpty() && happens(3);
+            boolean fails = happens(3);
             if (!fails || random.nextBoolean()) {
                 commit(Map.of(), offsets);
             }
-            if (!fails) {
-                positions.stored(offsets, now);
+            if (fails) {
+                throw new KafkaException("no response");
             }
-            return !fails;
         }
 
         private void transact() {
@@ -394,7 +420,7 @@ class LoopSimulationTest {
         }
     }
 
-    private static Suspicion.Cause cause() {
-        return new Suspicion.Cause(new ArithmeticException());
+    private static SuspectRecords.Cause cause() {
+        return new SuspectRecords.Cause(new ArithmeticException());
     }
 }

@@ -1,12 +1,14 @@
-package io.github.kafkatxn.loop;
+package io.github.kafkatxn.loop.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.internal.group.OffsetRenewal;
 import io.github.kafkatxn.internal.group.OffsetReset;
 import io.github.kafkatxn.internal.group.PartitionStart;
 import io.github.kafkatxn.internal.group.PartitionStart.Reason;
-import io.github.kafkatxn.loop.PartitionPosition.Stage;
+import io.github.kafkatxn.loop.LoopListener;
+import io.github.kafkatxn.loop.internal.PartitionPosition.Stage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +33,7 @@ class PositionsTest {
     private static final long MINUTE = 60_000 * MILLI;
     private static final TopicPartition A = new TopicPartition("in", 0);
     private static final TopicPartition B = new TopicPartition("in", 1);
-    private static final Suspicion.Cause BUG = new Suspicion.Cause(new ArithmeticException());
+    private static final SuspectRecords.Cause BUG = new SuspectRecords.Cause(new ArithmeticException());
 
     private final List<String> events = new ArrayList<>();
     private final MockConsumer<String, String> consumer = new MockConsumer<>("none");
@@ -51,7 +53,7 @@ class PositionsTest {
             events.add(offsets.toString());
         }
     };
-    private final StateEvents calls = new StateEvents(List.of(listener), failure -> events.add(failure.toString()));
+    private final ListenerCalls calls = new ListenerCalls(List.of(listener), failure -> events.add(failure.toString()));
     private final Positions<String, String> positions = new Positions<>(
             calls,
             OffsetRenewal.Schedule.DEFAULT,
@@ -97,6 +99,14 @@ class PositionsTest {
     }
 
     @Test
+    void aLostPartitionCannotBeReadAgain() {
+        var position = positions.in(Stage.FETCHING).get(0);
+        positions.revokedAll();
+
+        assertThatThrownBy(() -> positions.fetched(position, 0)).hasMessage("in-0 cannot move from LOST to READING");
+    }
+
+    @Test
     void theRecordsOfAHeldPartitionComeAgain() {
         poll(A, 5, 8);
 
@@ -118,10 +128,7 @@ class PositionsTest {
         positions.forget(Set.of(recreated));
         positions.assigned(consumer, List.of(A), recreated::equals, now);
 
-        assertThat(positions.all())
-                .singleElement()
-                .extracting(position -> position.stage)
-                .isEqualTo(stage);
+        assertThat(positions.all()).singleElement().matches(position -> position.is(stage));
         assertThat(isRead(A)).isFalse();
     }
 
@@ -225,7 +232,8 @@ class PositionsTest {
         poll(A, 0, 2);
         var record = positions.offerFirst(1, now).get(0);
         for (int failure = 0; failure < failures; failure++) {
-            positions.suspect(record, new Suspicion.Cause(BUG.failure(), Duration.ofMillis(askedMillis), null), now);
+            positions.suspect(
+                    record, new SuspectRecords.Cause(BUG.failure(), Duration.ofMillis(askedMillis), null), now);
         }
 
         now += millis * MILLI - 1;
