@@ -8,7 +8,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
-/** Calculates the size of an uncompressed record batch with only one record. */
+/** Calculates the sizes of uncompressed record batches. The size of a record is that of a batch with only that one. */
 public final class RecordSize {
     private static final int BATCH_HEADER = 61;
 
@@ -36,6 +36,15 @@ public final class RecordSize {
     public static int onBroker(ProducerRecord<byte[], byte[]> record) {
         int size = FIRST_RECORD_HEADER + content(record);
         return BATCH_HEADER + varint(size) + size;
+    }
+
+    /**
+     * {@return the largest {@code batch.size} for this many output partitions} A producer reserves a whole batch for
+     * each. If {@code buffer.memory} were not enough for all of them, it would send the records one by one.
+     */
+    public static int fittingBatch(long bufferMemory, int partitions, int smallest, int largest) {
+        long fitting = Long.highestOneBit(bufferMemory / 2 / Math.max(1, partitions));
+        return (int) Math.max(smallest, Math.min(largest, fitting));
     }
 
     private static int content(ProducerRecord<byte[], byte[]> record) {

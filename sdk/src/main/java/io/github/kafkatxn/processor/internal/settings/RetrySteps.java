@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.settings;
 
+import io.github.kafkatxn.internal.config.Checks;
 import io.github.kafkatxn.internal.config.PropertyChecks;
 import io.github.kafkatxn.processor.DatabaseTransform;
 import java.time.Duration;

@@ -1,18 +1,11 @@
 package io.github.kafkatxn.processor.internal.shell;
 
-import io.github.kafkatxn.internal.group.PartitionStart;
 import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.internal.core.Phase;
 import io.github.kafkatxn.processor.internal.settings.Settings;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
-import org.apache.kafka.common.Metric;
-import org.apache.kafka.common.MetricName;
 import org.slf4j.Logger;
 
 /**
@@ -21,14 +14,15 @@ import org.slf4j.Logger;
  */
 public final class LaneContext {
 
-    private static final Logger LOG = ProcessorLog.LOGGER;
-
     public final Settings settings;
     public final int number;
     public final Clock clock;
     public final StopSignal stop;
 
-    private final Set<String> clientIds = ConcurrentHashMap.newKeySet();
+    public final LaneListeners listeners;
+
+    /** The logger of the processor, or that of the loop. */
+    public final Logger log;
 
     private final BiConsumer<StopReason, Phase> onStop;
 
@@ -39,6 +33,8 @@ public final class LaneContext {
         this.number = number;
         this.clock = clock;
         this.stop = stop;
+        this.listeners = LaneListeners.of(settings, number);
+        this.log = listeners.log;
     }
 
     public long now() {
@@ -63,46 +59,7 @@ public final class LaneContext {
     }
 
     public void notifyListeners(Consumer<ProcessorListener> event) {
-        boolean interrupted = Thread.interrupted();
-        for (ProcessorListener listener : settings.listeners) {
-            try {
-                event.accept(listener);
-            } catch (Throwable e) {
-                LOG.warn("{}: the listener {} has thrown an exception; the lane continues", this, listener, e);
-            }
-        }
-        // A listener may have left the interrupt flag set, which would end this thread of the lane.
-        Thread.interrupted();
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    /** Tells the log and the listeners where the lane reads a partition that had no valid position. */
-    public void reportStart(PartitionStart start) {
-        String line = start.describe("processor", settings.offsetReset);
-        if (start.needsWarning()) {
-            LOG.warn("{}: {}", this, line);
-        } else {
-            LOG.info("{}: {}", this, line);
-        }
-        if (start.skips()) {
-            notifyListeners(listener -> listener.onSkipped(number, start.partition(), start.unread(), start.offset()));
-        }
-        if (start.isReset()) {
-            notifyListeners(
-                    listener -> listener.onPositionReset(number, start.partition(), start.before(), start.offset()));
-        }
-    }
-
-    /** Notifies the listeners of a new client, which may replace an old one with the same id. */
-    public void clientCreated(String clientId, Supplier<Map<MetricName, ? extends Metric>> metrics) {
-        clientIds.add(clientId);
-        notifyListeners(listener -> listener.onClientCreated(number, clientId, metrics));
-    }
-
-    public void clientsClosed() {
-        clientIds.forEach(id -> notifyListeners(listener -> listener.onClientClosed(number, id)));
+        listeners.tell(event);
     }
 
     public static Thread daemon(String name, Runnable task) {

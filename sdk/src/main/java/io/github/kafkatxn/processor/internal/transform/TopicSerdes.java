@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.ListDeserializer;
 import org.apache.kafka.common.serialization.Serde;
@@ -99,29 +98,12 @@ public final class TopicSerdes implements AutoCloseable {
             }
         }
 
-        /**
-         * Deserializes a copy of a record: a deserializer or transform may change the bytes and headers it receives,
-         * and the next attempt must see the original.
-         */
-        // Key and value may be null, which the signature of ConsumerRecord does not say.
-        @SuppressWarnings("NullAway")
+        /** Deserializes a copy of a record. */
         public ConsumerRecord<K, V> read(ConsumerRecord<byte[], byte[]> record) {
-            Headers headers = RecordData.copy(record.headers());
-            byte[] keyBytes = RecordData.copy(record.key());
-            byte[] valueBytes = RecordData.copy(record.value());
-            return new ConsumerRecord<>(
-                    record.topic(),
-                    record.partition(),
-                    record.offset(),
-                    record.timestamp(),
-                    record.timestampType(),
-                    record.serializedKeySize(),
-                    record.serializedValueSize(),
-                    keyBytes == null ? null : keyDeserializer().deserialize(record.topic(), headers, keyBytes),
-                    valueBytes == null ? null : valueDeserializer().deserialize(record.topic(), headers, valueBytes),
-                    headers,
-                    record.leaderEpoch(),
-                    record.deliveryCount());
+            return RecordData.deserialize(
+                    record,
+                    record.key() == null ? null : keyDeserializer(),
+                    record.value() == null ? null : valueDeserializer());
         }
 
         void close() {

@@ -1,4 +1,4 @@
-package io.github.kafkatxn.processor.internal.settings;
+package io.github.kafkatxn.internal.config;
 
 import java.time.Duration;
 import java.util.Map;
@@ -25,7 +25,7 @@ public final class Checks {
         require(value >= from && value <= to, name + "=" + value + " must be from " + from + " to " + to);
     }
 
-    static void duration(String name, @Nullable Duration value) {
+    public static void duration(String name, @Nullable Duration value) {
         require(
                 value != null && value.compareTo(Duration.ofMillis(1)) >= 0 && value.compareTo(LONGEST) <= 0,
                 name + "=" + value + " must be from 1 ms to " + LONGEST.toDays() + " days");
@@ -37,17 +37,17 @@ public final class Checks {
                 "rateLimit=" + perSecond + " must be above 0 transforms per second. To start none, call pause()");
     }
 
-    static void notBlank(String name, @Nullable String value) {
+    public static void notBlank(String name, @Nullable String value) {
         require(value != null && !value.isBlank(), name + " must not be empty");
     }
 
-    static void rejectSerdes(Map<String, Object> properties, String... names) {
+    public static void rejectSerdes(Map<String, Object> properties, String... names) {
         for (String name : names) {
             require(!properties.containsKey(name), name + " cannot be set: pass the serdes to Topic.of(...)");
         }
     }
 
-    static Map<String, Object> parse(String client, ConfigDef definition, Map<String, Object> properties) {
+    public static Map<String, Object> parse(String client, ConfigDef definition, Map<String, Object> properties) {
         try {
             return definition.parse(properties);
         } catch (ConfigException e) {
@@ -55,7 +55,7 @@ public final class Checks {
         }
     }
 
-    static int number(Map<String, Object> parsed, String name) {
+    public static int number(Map<String, Object> parsed, String name) {
         return (Integer) Objects.requireNonNull(parsed.get(name), name);
     }
 }
