@@ -98,6 +98,45 @@ class PositionsTest {
         assertThat(positions.invalid(A, 0)).isPresent();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aPartitionThatFailsLaterOrAfterACommitDoesNotWaitForTheTurnsOfOthers(boolean commits) {
+        heap = 0;
+        begin();
+        for (int attempt = 0; attempt < 12; attempt++) {
+            positions.suspectNext(A, BUG, now);
+            now += commits ? 0 : MINUTE;
+            isRead(A);
+        }
+        now++;
+        if (commits) {
+            poll(B, 0, 1);
+            take();
+            positions.committed(positions.offsets(), now);
+        }
+        positions.suspectNext(B, BUG, now);
+        isRead(B);
+
+        now += commits ? MINUTE : 10 * MILLI;
+
+        assertThat(List.of(isRead(A), isRead(B))).containsExactly(true, true);
+    }
+
+    @Test
+    void aDeserializerThatSucceedsAfterAGapEndsTheTurns() {
+        begin();
+        positions.suspectNext(A, BUG, now++);
+        positions.suspectNext(B, BUG, now);
+        now += MINUTE;
+        assertThat(List.of(isRead(A), isRead(B))).containsExactly(true, false);
+
+        poll(A, 2, 3);
+        take();
+        positions.committed(positions.offsets(), now);
+
+        assertThat(isRead(B)).isTrue();
+    }
+
     @Test
     void aLostPartitionCannotBeReadAgain() {
         var position = positions.in(Stage.FETCHING).get(0);

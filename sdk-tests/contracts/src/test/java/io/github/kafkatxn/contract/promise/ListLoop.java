@@ -39,7 +39,7 @@ final class ListLoop {
     /** After an interrupt, this code returns without an exception and leaves out the other records. */
     private static void transform(Setup setup, List<ConsumerRecord<String, String>> records, Outputs outputs)
             throws Exception {
-        setup.bulkCall.run();
+        setup.bulkCall.accept(records.size());
         for (ConsumerRecord<String, String> record : records) {
             if (Thread.currentThread().isInterrupted()) {
                 return;

@@ -86,8 +86,9 @@ abstract class OtherSystemContract extends PromiseFixture {
                         .toList());
         AtomicInteger calls = new AtomicInteger();
 
-        start(copy(ApplicationKind.LIST_LOOP, topics).bulkCall(() -> {
-            if (calls.incrementAndGet() == 1) {
+        start(copy(ApplicationKind.LIST_LOOP, topics).bulkCall(records -> {
+            // The first polls can have only the few partitions whose start is known.
+            if ((records >= 30 || calls.get() > 0) && calls.incrementAndGet() == 1) {
                 throw new OutageException("connection reset");
             }
         }));

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntConsumer;
 import java.util.function.UnaryOperator;
 
 /** The settings and the code of an {@link Application}. */
@@ -32,7 +33,7 @@ final class Setup {
     Optional<Duration> loopCallTimeout = Optional.empty();
     Optional<Integer> maxDeadLettersInARow = Optional.empty();
     Optional<LoopListener> loopListener = Optional.empty();
-    Runnable bulkCall = () -> {};
+    IntConsumer bulkCall = records -> {};
     Duration shutdownTimeout = Duration.ofSeconds(8);
 
     private final ApplicationKind kind;
@@ -90,8 +91,8 @@ final class Setup {
         return this;
     }
 
-    /** The loop for lists makes this call for each list. */
-    Setup bulkCall(Runnable call) {
+    /** The loop for lists makes this call with the size of each list. */
+    Setup bulkCall(IntConsumer call) {
         bulkCall = call;
         return this;
     }
