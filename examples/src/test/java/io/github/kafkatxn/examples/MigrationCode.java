@@ -80,4 +80,20 @@ final class MigrationCode {
                 .to("payments");
         return streams;
     }
+
+    static ExactlyOnceProcessor afterKafkaStreams(String applicationId) {
+        var processor = ExactlyOnceProcessor.builder("localhost:9092", applicationId)
+                .on(ORDERS, (order, outputs) -> {
+                    var payment = new ProducerRecord<>(
+                            "payments",
+                            null,
+                            order.timestamp(),
+                            order.key(),
+                            toPayment(order.value()),
+                            order.headers());
+                    outputs.send(PAYMENTS, payment);
+                })
+                .build();
+        return processor;
+    }
 }
