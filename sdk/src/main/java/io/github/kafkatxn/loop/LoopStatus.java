@@ -10,6 +10,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -20,14 +22,16 @@ import org.jspecify.annotations.Nullable;
 final class LoopStatus {
     private static final long SLOW = Duration.ofSeconds(1).toNanos();
 
-    private record Running(ConsumerRecord<?, ?> record, long since) {}
-
     private record Failing(String failure, Instant since) {}
 
     private final LoopReports reports;
     private volatile List<PartitionStatus> partitions = List.of();
     private volatile @Nullable Instant pausedSince;
-    private volatile @Nullable Running running;
+
+    /** The loop sets both for each record, the time first. So a reader never takes a record for slower than it is. */
+    private final AtomicLong runningSince = new AtomicLong();
+
+    private final AtomicReference<@Nullable ConsumerRecord<?, ?>> running = new AtomicReference<>();
     private volatile @Nullable Failing failing;
 
     LoopStatus(LoopReports reports) {
@@ -60,11 +64,12 @@ final class LoopStatus {
 
     /** The application's code receives this record, or a list that begins with it. */
     void codeBegins(ConsumerRecord<?, ?> record, long now) {
-        running = new Running(record, now);
+        runningSince.setRelease(now);
+        running.setRelease(record);
     }
 
     void codeEnded() {
-        running = null;
+        running.setRelease(null);
     }
 
     void clusterFailed(TxnError error) {
@@ -97,11 +102,12 @@ final class LoopStatus {
         if (status.waiting() != null) {
             return status.waiting();
         }
-        Running code = running;
-        if (code != null
-                && System.nanoTime() - code.since > SLOW
-                && status.partition().equals(new TopicPartition(code.record.topic(), code.record.partition()))) {
-            return new Wait(code.record.offset(), WaitReason.SLOW_TRANSFORM, instantOf(code.since), "", null);
+        ConsumerRecord<?, ?> record = running.get();
+        long since = runningSince.get();
+        if (record != null
+                && System.nanoTime() - since > SLOW
+                && status.partition().equals(new TopicPartition(record.topic(), record.partition()))) {
+            return new Wait(record.offset(), WaitReason.SLOW_TRANSFORM, instantOf(since), "", null);
         }
         Failing cluster = failing;
         return cluster == null

@@ -5,7 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Consecutive records of one partition that belong to a worker, until it reports how the task has ended. */
 public final class Task {
-    public final List<BufferedRecord> records;
+    /** Null if the first record is the only one. */
+    private final @Nullable List<BufferedRecord> records;
+
     public final BufferedRecord first;
     public final long startedAt;
 
@@ -24,14 +26,34 @@ public final class Task {
     Result resultInRun = Result.NONE;
 
     Task(List<BufferedRecord> records, long startedAt) {
+        this(records.get(0), records, startedAt);
+    }
+
+    Task(BufferedRecord only, long startedAt) {
+        this(only, null, startedAt);
+    }
+
+    private Task(BufferedRecord first, @Nullable List<BufferedRecord> records, long startedAt) {
         this.records = records;
-        this.first = records.get(0);
+        this.first = first;
         this.startedAt = startedAt;
         this.history = first.history();
         this.isRetry = first.hasFailed();
     }
 
     public BufferedRecord last() {
-        return records.get(records.size() - 1);
+        return get(size() - 1);
+    }
+
+    public int size() {
+        return records == null ? 1 : records.size();
+    }
+
+    public BufferedRecord get(int index) {
+        return index == 0 ? first : records().get(index);
+    }
+
+    public List<BufferedRecord> records() {
+        return records == null ? List.of(first) : records;
     }
 }

@@ -19,7 +19,7 @@ final class ThrottledBatches {
 
     /** The refusals of one round count once. */
     void refused(Task task, long now) {
-        largestRefused = Math.min(limit, Math.max(largestRefused, task.records.size()));
+        largestRefused = Math.min(limit, Math.max(largestRefused, task.size()));
         if (task.startedAt < refusedAt) {
             return;
         }

@@ -95,7 +95,7 @@ public final class RateLimit implements Throttle {
     public @Nullable Task start(long now, IntFunction<@Nullable Task> next) {
         Task task = opensAt() <= now ? next.apply((int) Math.max(1, perSecond / BATCHES_PER_SECOND)) : null;
         if (task != null && !isUnlimited()) {
-            count(task.records.size(), now);
+            count(task.size(), now);
         }
         return task;
     }

@@ -165,7 +165,7 @@ class RunTest extends CoreFixture {
         poll(queue, 1, key, null);
         List<BufferedRecord> withoutKey = poll(queue, 1);
 
-        assertThat(succeed(shared.workers.take(), 1).records).isEqualTo(withoutKey);
+        assertThat(succeed(shared.workers.take(), 1).records()).isEqualTo(withoutKey);
     }
 
     @Test

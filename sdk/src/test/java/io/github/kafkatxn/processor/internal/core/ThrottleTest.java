@@ -148,12 +148,12 @@ class ThrottleTest extends CoreFixture {
         poll(assign("in", PartitionRules.DATABASE), 250);
         Task batch = core.workers().nextTask(now);
 
-        core.workers().suspect(List.of(batch.records.get(100)));
+        core.workers().suspect(List.of(batch.records().get(100)));
         core.workers().failed(batch, REFUSAL, Set.of(), now);
         now += 5 * SECOND;
 
-        assertThat(transformNext()).isEqualTo(batch.records.subList(0, 1));
-        assertThat(transformNext()).isEqualTo(batch.records.subList(1, 100));
+        assertThat(transformNext()).isEqualTo(batch.records().subList(0, 1));
+        assertThat(transformNext()).isEqualTo(batch.records().subList(1, 100));
     }
 
     @ParameterizedTest
@@ -223,7 +223,7 @@ class ThrottleTest extends CoreFixture {
 
         for (int i = 0; i < 6; i++) {
             Task task = awaitTask();
-            refused.add(task.records.size());
+            refused.add(task.size());
             core.workers().failed(task, REFUSAL, Set.of(), ++now);
         }
         now += 5 * SECOND;
@@ -245,7 +245,7 @@ class ThrottleTest extends CoreFixture {
 
         for (int i = 0; i < 9; i++) {
             Task task = awaitTask();
-            sizes.add(task.records.size());
+            sizes.add(task.size());
             poll(trickle, 3);
             core.workers().failed(task, new Verdict.Outage(FAILURE, Duration.ZERO, true), Set.of(), ++now);
             assertThat(transformNext()).hasSize(3);
@@ -261,9 +261,9 @@ class ThrottleTest extends CoreFixture {
         failNext(REFUSAL, 1);
         Task repeated = awaitTask();
 
-        core.workers().split(repeated, repeated.records);
+        core.workers().split(repeated, repeated.records());
 
-        assertThat(repeated.records).isEqualTo(records);
+        assertThat(repeated.records()).isEqualTo(records);
         assertThat(transformNext()).containsExactly(records.get(0));
         assertThat(transformAll()).isEqualTo(records.subList(1, 3));
     }

@@ -202,7 +202,7 @@ final class Ledger {
         assignment.runningTasks++;
         runningTasks++;
         long bytes = 0;
-        for (BufferedRecord record : task.records) {
+        for (BufferedRecord record : task.records()) {
             Held held = records.get(record);
             Promise.NO_WASTED_WORK.check(!held.running && held.result == null, "transformed twice", record);
             held.running = true;
@@ -210,18 +210,18 @@ final class Ledger {
         }
         largestTask = Math.max(largestTask, bytes);
         runningBytes += inputBytes(task);
-        Promise.BOUNDED_MEMORY.check(inputBytes(task) <= World.HEAP / 50, "bytes of a task", task.records);
+        Promise.BOUNDED_MEMORY.check(inputBytes(task) <= World.HEAP / 50, "bytes of a task", task.records());
     }
 
     void ended(Task task) {
-        task.records.forEach(record -> records.get(record).running = false);
+        task.records().forEach(record -> records.get(record).running = false);
         assignments.get(task.first.queue).runningTasks--;
         runningTasks--;
         runningBytes -= inputBytes(task);
     }
 
     private static long inputBytes(Task task) {
-        return task.records.stream()
+        return task.records().stream()
                 .mapToLong(record -> 201 + record.input.value().length)
                 .sum();
     }

@@ -74,7 +74,7 @@ final class SimulatedWorker {
         if (waits) {
             Promise.PROGRESS.check(core.workers().nextTaskAt() > world.now, "an idle worker spins at", world.now);
         } else {
-            world.note("transform starts", task.records);
+            world.note("transform starts", task.records());
             ledger.started(task);
             Run run = core.workers().runFrom(task);
             if (run != null) {
@@ -102,7 +102,7 @@ final class SimulatedWorker {
             if (next == null || world.chance(3)) {
                 break;
             }
-            world.note("run continues", next.records);
+            world.note("run continues", next.records());
             ledger.ended(task);
             ledger.setResult(task.first, result);
             ledger.hasSucceeded = true;
@@ -125,7 +125,7 @@ final class SimulatedWorker {
             core.workers().abandon(task);
         } else if (task.history.unwanted() && task.history.unstored() == null) {
             Promise.FAIR_DEAD_LETTERS.check(
-                    first.unwanted && task.records.size() == 1, "no operator has named", task.records);
+                    first.unwanted && task.size() == 1, "no operator has named", task.records());
             first.entry.mayBeDead = true;
             giveUp(deadLetter(first.entry));
         } else if (task.history.rejection() != null) {
@@ -140,11 +140,11 @@ final class SimulatedWorker {
     private void transform() {
         List<ProducerRecord<byte[], byte[]>> outputs = new ArrayList<>();
         int bytes = 0;
-        for (BufferedRecord record : task.records) {
+        for (BufferedRecord record : task.records()) {
             Held held = ledger.records.get(record);
             Exception thrown = call(held);
             if (thrown != null) {
-                fail(task.records, thrown);
+                fail(task.records(), thrown);
                 return;
             }
             outputs.addAll(held.entry.outputs());
@@ -155,8 +155,8 @@ final class SimulatedWorker {
     }
 
     private void finish(Result result) {
-        world.note("transformed", task.records);
-        task.records.forEach(record -> ledger.setResult(record, new Result(List.of(), 0, Fate.PROCESSED)));
+        world.note("transformed", task.records());
+        task.records().forEach(record -> ledger.setResult(record, new Result(List.of(), 0, Fate.PROCESSED)));
         ledger.setResult(task.last(), result);
         core.workers().transformed(task, result);
     }
@@ -167,9 +167,9 @@ final class SimulatedWorker {
             return;
         }
         boolean restores = first.entry.stored != null;
-        int count = ledger.paused ? 0 : Math.min(task.records.size(), world.oneOf(1, 3, 10));
+        int count = ledger.paused ? 0 : Math.min(task.size(), world.oneOf(1, 3, 10));
         List<Result> results = new ArrayList<>();
-        for (BufferedRecord record : task.records.subList(0, count)) {
+        for (BufferedRecord record : task.records().subList(0, count)) {
             Held held = ledger.records.get(record);
             Result known = held.entry.stored != null ? held.entry.stored : task.history.unstored();
             Exception thrown = known == null ? call(held) : null;
@@ -181,7 +181,7 @@ final class SimulatedWorker {
                     known != null ? known : new Result(held.entry.outputs(), held.entry.outputBytes, Fate.PROCESSED));
         }
         for (int i = 0; i < count; i++) {
-            BufferedRecord record = task.records.get(i);
+            BufferedRecord record = task.get(i);
             var before = first.assignment.log.entries.lowerEntry(record.input.offset());
             Promise.ORDER_OF_TRANSFORMS.check(
                     before == null || before.getValue().stored != null || before.getValue().done,
@@ -191,7 +191,7 @@ final class SimulatedWorker {
             ledger.setResult(record, results.get(i));
             ledger.hasSucceeded |= !restores && !results.get(i).hasFailed();
         }
-        world.note("applied", task.records.subList(0, count));
+        world.note("applied", task.records().subList(0, count));
         if (restores) {
             core.workers().restored(task, results, world.now);
         } else {
