@@ -7,6 +7,7 @@ import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.share.TransactionalShareConsumer;
 import io.github.kafkatxn.share.internal.ShareCapability;
+import io.github.kafkatxn.share.internal.ShareConsumerAccess;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +50,7 @@ final class ShareStart {
         topics.refresh();
         TransactionalShareConsumer<byte[], byte[]> consumer = settings.create(() -> TransactionalShareConsumer.create(
                 settings.properties(), new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+        ShareConsumerAccess.releaseCorruptBatches(consumer);
         try {
             // This call fails if kafka-clients has unknown internals.
             consumer.shareGroupMetadata().orElseThrow();

@@ -12,12 +12,14 @@ import org.jspecify.annotations.Nullable;
 public final class ShareConsumerAccess {
     private static volatile @Nullable Accessor accessor;
 
-    /** Reads private fields of the consumer and of its acknowledgements. */
+    /** Reaches private fields of the consumer and of its acknowledgements. */
     public interface Accessor {
         @Nullable
         HeldBatches<?, ?> heldBatches(AutoCloseable consumer);
 
         boolean isStrict(ShareAcknowledgements acknowledgements);
+
+        void releaseCorruptBatches(AutoCloseable consumer);
     }
 
     private ShareConsumerAccess() {}
@@ -25,6 +27,13 @@ public final class ShareConsumerAccess {
     /** The class of the consumer calls this when it is initialised, and so before any consumer exists. */
     public static void register(Accessor ofConsumers) {
         accessor = ofConsumers;
+    }
+
+    /**
+     * Makes a consumer of {@code create} release each corrupt batch, as a strict one does. The client would reject it.
+     */
+    public static void releaseCorruptBatches(AutoCloseable consumer) {
+        Objects.requireNonNull(accessor).releaseCorruptBatches(consumer);
     }
 
     /** {@return whether the acknowledgements are from a consumer of {@code createStrict}} */
