@@ -40,6 +40,7 @@ final class LateCommitBenchmark {
         subjects.put("spring-waiting", new Subject(PeerPayments::springWaiting, "app-1"));
         subjects.put("streams", new Subject(PeerPayments::streams, "app-StreamThread-1-producer"));
         subjects.put("loop", new Subject(Payments::loop, "app"));
+        subjects.put("processor", new Subject(Payments::processor, "app-0-0"));
         Report report = new Report("late-commit");
         for (var subject : Rounds.selected(subjects).entrySet()) {
             try (ApacheKafka kafka = ApacheKafka.builder()
