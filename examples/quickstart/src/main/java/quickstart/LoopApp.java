@@ -26,6 +26,7 @@ public final class LoopApp {
         try (var loop = TransactionalLoop.builder(settings)
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), "paid " + order.value()))
                 .deadLetterTopic("orders-dead")
+                .maxDeadLettersInARow(10)
                 .consume("payments")) {
             while (running.getAsBoolean()) {
                 loop.transact(Duration.ofSeconds(1)).error().ifPresent(error -> {

@@ -76,6 +76,7 @@ class TransferLoopTest {
                 .consumerProperties(properties)
                 .on(Transfers.ORDERS, Transfers::book)
                 .deadLetterTopic("orders-dead")
+                .maxDeadLettersInARow(10)
                 .consume("transfers");
     }
 

@@ -15,7 +15,8 @@ class TransfersTest {
     @AutoClose
     private final TransformTester tester = TransformTester.of(ExactlyOnceProcessor.builder("unused:9092", "transfers")
             .on(Transfers.ORDERS, Transfers::book)
-            .deadLetterTopic("orders-dead"));
+            .deadLetterTopic("orders-dead")
+            .maxDeadLettersInARow(10));
 
     @Test
     void anOrderHasADebitAndACredit() {

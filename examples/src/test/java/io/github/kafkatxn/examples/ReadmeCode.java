@@ -7,12 +7,18 @@ import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
+import io.github.kafkatxn.producer.TransactionStats;
+import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.TxnResult;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Serdes;
 
 /** The Java code of the README and the guides. {@link ReadmeTest} compares it with them. */
@@ -38,6 +44,19 @@ final class ReadmeCode {
     }
 
     private ReadmeCode() {}
+
+    @SuppressWarnings("FutureReturnValueIgnored") // If a record cannot be sent, the commit fails.
+    static void transfer(TransactionalProducer<String, String> producer) {
+        try (var transaction = producer.beginTransaction().orElseThrow()) {
+            transaction.send(new ProducerRecord<>("debits", "A-1", "100"));
+            transaction.send(new ProducerRecord<>("credits", "B-1", "100"));
+            TxnResult<TransactionStats> result = transaction.commit();
+            while (result.action().equals(Optional.of(Action.RETRY_CALL))) {
+                result = transaction.commit(); // It may be committed already, so an abort would be wrong.
+            }
+            result.orElseThrow(); // Each other failure names its action too, such as RECREATE.
+        }
+    }
 
     static void outages(ProcessorBuilder<ExactlyOnceProcessor> builder) {
         builder.outage(exception -> exception instanceof BankClosedException);

@@ -6,6 +6,7 @@
  * try (var loop = TransactionalLoop.builder(settings)
  *         .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
  *         .deadLetterTopic("orders-dead")
+ *         .maxDeadLettersInARow(10)
  *         .consume("payments")) {
  *     while (running) {
  *         loop.transact(Duration.ofSeconds(1)).error().ifPresent(error -> log.warn(error.message()));
