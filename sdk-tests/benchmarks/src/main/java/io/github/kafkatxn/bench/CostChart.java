@@ -75,7 +75,7 @@ final class CostChart {
                         .toList());
         Path chart = FOLDER.resolve("exactly-once-cost.svg");
         Files.writeString(chart, draw());
-        System.out.println("The chart of the README is in " + chart);
+        System.out.println("The chart is in " + chart);
     }
 
     private static String draw() throws IOException {
