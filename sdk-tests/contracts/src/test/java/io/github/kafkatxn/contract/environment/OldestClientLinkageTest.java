@@ -31,6 +31,7 @@ class OldestClientLinkageTest {
             "ShareConsumer.acquisitionLockTimeoutMs",
             "ShareFetch.hasRenewals",
             "ShareInFlightBatch.<init>",
+            "ShareInFlightBatch.getException",
             "ShareInFlightBatch.setException",
             "org.apache.kafka.clients.consumer.internals.ShareInFlightBatchException",
             "ListShareGroupOffsetsResult.partitionsToOffsetInfo",
