@@ -33,8 +33,10 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TransactionDescription;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serde;
@@ -286,10 +288,16 @@ class OutputTopicsTest {
     }
 
     @Test
-    void aStopWhileAProducerIsReplacedCommitsTheOutputs(ReferenceCluster kafka) throws InterruptedException {
+    void aStopWhileAProducerIsReplacedCommitsTheOutputs(ReferenceCluster kafka) throws Exception {
         // For so many partitions, the lane replaces each producer by one with smaller record batches.
         kafka.createTopics("in:1", "out:64");
-        kafka.produce("in", null, "first");
+        kafka.produce("in", null, "only");
+        // Otherwise the record could join the transaction for the start offset, which needs no new producer.
+        try (Admin admin = admin(kafka)) {
+            admin.alterConsumerGroupOffsets("g", Map.of(new TopicPartition("in", 0), new OffsetAndMetadata(0)))
+                    .all()
+                    .get();
+        }
         AtomicReference<ExactlyOnceProcessor> running = new AtomicReference<>();
         Runnable stop = () -> Objects.requireNonNull(running.get()).stop();
         try (var processor = builder(kafka)
@@ -299,13 +307,11 @@ class OutputTopicsTest {
                 .build()) {
             running.set(processor);
             processor.start();
-            kafka.awaitLagZero("g");
-            kafka.produce("in", null, "second");
 
             assertThat(processor.awaitStop(Duration.ofSeconds(60))).isPresent();
         }
 
-        assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactlyInAnyOrder("first", "second");
+        assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("only");
     }
 
     @ParameterizedTest
