@@ -2,7 +2,6 @@ package quickstart.service;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
@@ -54,16 +53,16 @@ class TransferServiceTest {
     void aBrokenDeploymentIsUnhealthyAndItsReplaysStayOutOfTheInput(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("orders", "debits", "credits");
         List<String> accounts = IntStream.range(10, 60).mapToObj(n -> "A-" + n).toList();
+        // With one key, the orders fail in their order, although the back-off is random.
         accounts.forEach(
-                from -> kafka.produce("orders", from, "{\"from\": \"" + from + "\", \"to\": \"B\", \"cents\": 1}"));
+                from -> kafka.produce("orders", "B", "{\"from\": \"" + from + "\", \"to\": \"B\", \"cents\": 1}"));
 
         try (var broken = start(kafka, (order, outputs) -> {
             throw new IllegalStateException("a bug");
         })) {
             await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
-                String health = get(broken, "/health");
-                assertTrue(health.matches("503 orders-0 waits at offset \\d+: TOO_MANY_DEAD_LETTERS"), health);
-                assertFalse(keys(kafka, "orders-dead").isEmpty());
+                assertEquals("503 orders-0 waits at offset 10: TOO_MANY_DEAD_LETTERS", get(broken, "/health"));
+                assertEquals(10, kafka.records("orders-dead").size());
             });
         }
         try (var repaired = start(kafka, Transfers::book)) {
@@ -75,7 +74,7 @@ class TransferServiceTest {
         }
 
         assertEquals(accounts, keys(kafka, "debits").stream().sorted().toList());
-        assertEquals(accounts, keys(kafka, "orders"));
+        assertEquals(accounts.size(), kafka.records("orders").size());
     }
 
     @Test
