@@ -1,6 +1,7 @@
 package io.github.kafkatxn.jdbc;
 
 import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.internal.RecordTopic;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -88,7 +89,7 @@ record SendFailures(String positionTopic, String table, boolean independentTopic
     private boolean isAboutPosition(TxnError error) {
         return error.cause() instanceof TopicAuthorizationException denied
                 ? denied.unauthorizedTopics().contains(positionTopic)
-                : error.description().endsWith("The record belongs to the topic " + positionTopic + ".");
+                : RecordTopic.isIn(error, positionTopic);
     }
 
     private String adviceForRow(Throwable cause, ProducerRecord<?, ?> record) {
