@@ -22,7 +22,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,14 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The promises of {@link JdbcTransform} and {@link Outbox} on every database. */
-@SuppressWarnings("NullAway.Init")
-abstract class DatabaseContract {
-    Shop shop;
-
-    @AfterEach
-    void closeShop() {
-        shop.close();
-    }
+abstract class DatabaseContract extends StatementsContract {
 
     @Test
     void aDeadLetterLeavesNoChangeAndItsNeighboursAreAppliedOnce() throws Exception {

@@ -1,0 +1,202 @@
+package io.github.kafkatxn.jdbc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.github.kafkatxn.contract.support.CapturedLog;
+import io.github.kafkatxn.internal.stored.RecordCodec;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Each statement of the library reads and changes only its own rows. Groups, topics and partitions share the positions
+ * and the outputs. Topics and relays share an outbox, and outboxes share a database.
+ */
+@SuppressWarnings("NullAway.Init")
+abstract class StatementsContract {
+    private static final long LOCK = 7;
+    private static final PartitionRows OWN = new PartitionRows("billing", "id-2", 1, "orders");
+
+    /** For each column of the key, one comes before {@link #OWN} and one after it. "id-1" is a deleted topic. */
+    private static final List<PartitionRows> NEIGHBOURS = List.of(
+            new PartitionRows("audit", "id-2", 1, "orders"),
+            new PartitionRows("shipping", "id-2", 1, "orders"),
+            new PartitionRows("billing", "id-1", 1, "orders"),
+            new PartitionRows("billing", "id-3", 1, "refunds"),
+            new PartitionRows("billing", "id-2", 0, "orders"),
+            new PartitionRows("billing", "id-2", 2, "orders"));
+
+    Shop shop;
+
+    @AfterEach
+    void closeShop() {
+        shop.close();
+    }
+
+    @Test
+    void aPartitionReadsOnlyItsOwnRows() throws SQLException {
+        storeNeighbours();
+        assertThat(run(sql -> OWN.lock(sql, LOCK)).isPresent()).isFalse();
+        try (CapturedLog log = new CapturedLog()) {
+            store(OWN, 10, 20);
+            assertThat(log.lines("before the topic was deleted"))
+                    .singleElement()
+                    .asString()
+                    .contains("[id-1]");
+        }
+
+        run(sql -> {
+            assertThat(OWN.hasReached(sql, 20)).isTrue();
+            assertThat(OWN.hasReached(sql, 21)).isFalse();
+            assertThat(OWN.outputsAfter(sql, 0)).contains(outputs(OWN, 10));
+            assertThat(OWN.outputsAfter(sql, 10)).contains(outputs(OWN, 20));
+            assertThat(OWN.outputsAfter(sql, 20)).isEmpty();
+            assertThat(OWN.lock(sql, LOCK)).hasValue(20);
+            return true;
+        });
+        JdbcTransform<String, String> transform = JdbcTransform.of(shop.database, shop::pay);
+        assertThat(transform.groupsWithPositions("orders")).containsOnly("audit", "billing", "shipping");
+        assertThat(transform.groupsWithPositions("refunds")).containsOnly("billing");
+    }
+
+    @Test
+    void aPartitionChangesOnlyItsOwnRows() throws SQLException {
+        storeNeighbours();
+        assertChange(OWN::insert, "position -1, lock 0");
+        assertChange(sql -> OWN.lock(sql, LOCK), "position -1, lock 7");
+
+        // With different lock ids, the lock id alone would select the row.
+        shop.execute("UPDATE #positions SET lock_id = " + LOCK);
+        assertChange(sql -> OWN.store(sql, LOCK, 10, outputs(OWN, 10)), "position 10, lock 0", "outputs 10");
+        // Only the neighbours still have this lock.
+        assertChange(sql -> OWN.store(sql, LOCK, 20, outputs(OWN, 20)), "position 10, lock 0", "outputs 10");
+
+        assertChange(sql -> OWN.deleteOutputs(sql, 9), "position 10, lock 0", "outputs 10");
+        assertChange(sql -> OWN.deleteOutputs(sql, 10), "position 10, lock 0");
+    }
+
+    @Test
+    void theCommandsForAnOperatorChangeOnlyOnePartition() throws SQLException {
+        storeNeighbours();
+        store(OWN, 10);
+        shop.execute("UPDATE #positions SET lock_id = " + LOCK);
+        String advice = catchThrowableOfType(ConfigException.class, () -> run(sql -> OWN.lock(sql, LOCK)))
+                .toString();
+
+        assertChange(sql -> sql.update(advice.split("`", -1)[1]), "position 10, lock 0", "outputs 10");
+        assertChange(sql -> {
+            for (String statement : OWN.resetCommand(sql.tablePrefix()).split(";", 0)) {
+                sql.update(statement);
+            }
+            return true;
+        });
+    }
+
+    @Test
+    void aRelayChangesOnlyTheRowsOfItsBatchAndOnlyWhileItIsActive() throws SQLException {
+        Database neighbour = shop.database.withTablePrefix(shop.name + "_other_");
+        neighbour.createTables();
+        fillOutbox(neighbour, "free", "free", "free");
+        OutboxTables other = takeOver(neighbour);
+        assertThat(other.beginBatch(1, Map.of(), 0)).isPresent();
+        OutboxTables.RelayRow otherRow = other.relayRow();
+        fillOutbox(shop.database, "held", "held", "free", "held", "free", "free");
+        OutboxTables replaced = takeOver(shop.database);
+        OutboxTables.RelayRow outdated = replaced.relayRow();
+        OutboxTables active = takeOver(shop.database);
+        assertThat(replaced.takeOver(outdated)).isFalse();
+
+        OutboxTables.Claim claim = active.beginBatch(3, Map.of("held", 2L), 0).orElseThrow();
+        assertThat(claim.records()).containsOnlyKeys(1L, 3L, 5L);
+
+        OutboxTables.RelayRow claimed = active.relayRow();
+        assertThatThrownBy(replaced::heartbeat).isInstanceOf(OutboxTables.ReplacedException.class);
+        assertThatThrownBy(() -> replaced.endBatch(claim.batch(), true))
+                .isInstanceOf(OutboxTables.ReplacedException.class);
+        replaced.release();
+        assertThat(active.relayRow()).isEqualTo(claimed);
+
+        // The relay then checks that no row of its batch is left.
+        shop.execute("DELETE FROM #outbox WHERE id = 3");
+        active.heartbeat();
+        active.endBatch(claim.batch(), true);
+        active.release();
+
+        assertThat(shop.query("SELECT id FROM #outbox")).containsOnly("2", "4", "6");
+        assertThat(active.oldestId()).contains(2L);
+        assertThat(shop.query("SELECT id FROM #other_outbox")).containsOnly("1", "2", "3");
+        assertThat(other.relayRow()).isEqualTo(otherRow);
+    }
+
+    /** Their offsets are below, between and above those of {@link #OWN}. */
+    private void storeNeighbours() throws SQLException {
+        for (PartitionRows neighbour : NEIGHBOURS) {
+            store(neighbour, 5, 15, 25);
+        }
+    }
+
+    private void store(PartitionRows partition, long... positions) throws SQLException {
+        run(sql -> {
+            partition.insert(sql);
+            for (long position : positions) {
+                assertThat(partition.lock(sql, LOCK)).isPresent();
+                assertThat(partition.store(sql, LOCK, position, outputs(partition, position)))
+                        .isTrue();
+            }
+            return true;
+        });
+    }
+
+    private static byte[] outputs(PartitionRows partition, long position) {
+        return (partition + " " + position).getBytes(UTF_8);
+    }
+
+    /** Checks that {@link #OWN} has these rows after the statements, and that all other rows are as before. */
+    private void assertChange(Sql.SqlFunction<Sql, ?> statements, String... ownRows) throws SQLException {
+        String key = OWN.group() + " " + OWN.topicId() + " " + OWN.partition() + ": ";
+        List<String> expected = Stream.concat(
+                        rows().stream().filter(row -> !row.startsWith(key)),
+                        Stream.of(ownRows).map(key::concat))
+                .toList();
+        run(statements);
+        assertThat(rows()).containsExactlyInAnyOrderElementsOf(expected);
+    }
+
+    private List<String> rows() throws SQLException {
+        String select = "SELECT CONCAT(group_id, ' ', topic_id, ' ', partition_id, ': ', ";
+        List<String> rows =
+                new ArrayList<>(shop.query(select + "'position ', next_offset, ', lock ', lock_id) FROM #positions"));
+        rows.addAll(shop.query(select + "'outputs ', next_offset) FROM #outputs"));
+        return rows;
+    }
+
+    private <T> T run(Sql.SqlFunction<Sql, T> statements) throws SQLException {
+        return shop.database.inTransaction(statements);
+    }
+
+    /** The ids of the rows begin with 1. */
+    private static void fillOutbox(Database database, String... topics) throws SQLException {
+        for (String topic : topics) {
+            byte[] content = RecordCodec.encode(new ProducerRecord<>(topic, new byte[1]));
+            database.inTransaction(
+                    sql -> sql.update("INSERT INTO #outbox (topic_name, content) VALUES (?, ?)", topic, content));
+        }
+    }
+
+    private static OutboxTables takeOver(Database database) throws SQLException {
+        OutboxSchema schema = new OutboxSchema(database);
+        schema.locate();
+        OutboxTables relay = new OutboxTables(schema, "outbox");
+        assertThat(relay.takeOver(relay.relayRow())).isTrue();
+        return relay;
+    }
+}
