@@ -30,22 +30,26 @@ class TransferServiceTest {
     void eachOrderIsBookedOnceOrIsADeadLetter(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("orders", "debits", "credits");
         kafka.produce("orders", "order-1", "{\"from\": \"A-1\", \"to\": \"B-1\", \"cents\": 100}");
-        kafka.produce("orders", "order-2", "no JSON");
-        kafka.produce("orders", "order-3", "{\"from\": \"A-3\", \"cents\": 300}");
-        kafka.produce("orders", "order-4", "{\"from\": \"A-4\", \"to\": \"B-4\", \"cents\": 400}");
-        kafka.faults().on(ApiKey.PRODUCE).topic("credits").once().answerWith(Errors.TRANSACTION_ABORTABLE);
-        kafka.faults().on(ApiKey.END_TXN).onCall(2).closeAfterHandling(); // the commit after the abort
 
         try (var service = start(kafka, Transfers::book)) {
+            // A new group first commits its start offsets. The faults come later, so that they hit an order.
+            kafka.awaitLagZero("transfers", "orders");
+            kafka.faults().on(ApiKey.PRODUCE).topic("credits").once().answerWith(Errors.TRANSACTION_ABORTABLE);
+            kafka.faults().on(ApiKey.END_TXN).onCall(2).closeAfterHandling(); // the commit after the abort
+            kafka.produce("orders", "order-2", "{\"from\": \"A-2\", \"to\": \"B-2\", \"cents\": 200}");
+            kafka.awaitLagZero("transfers", "orders");
+            kafka.produce("orders", "order-3", "no JSON");
+            kafka.produce("orders", "order-4", "{\"from\": \"A-4\", \"cents\": 400}");
+            kafka.produce("orders", "order-5", "{\"from\": \"A-5\", \"to\": \"B-5\", \"cents\": 500}");
             kafka.awaitLagZero("transfers", "orders");
             assertEquals("200 UP", get(service, "/health"));
             service.processor.close(); // The meters follow the commit.
             assertTrue(get(service, "/metrics").contains("kafka_txn_dead_letters_records_total 2.0"));
         }
 
-        assertEquals(List.of("A-1", "A-4"), keys(kafka, "debits"));
-        assertEquals(List.of("B-1", "B-4"), keys(kafka, "credits"));
-        assertEquals(List.of("order-2", "order-3"), keys(kafka, "orders-dead"));
+        assertEquals(List.of("A-1", "A-2", "A-5"), keys(kafka, "debits"));
+        assertEquals(List.of("B-1", "B-2", "B-5"), keys(kafka, "credits"));
+        assertEquals(List.of("order-3", "order-4"), keys(kafka, "orders-dead"));
         kafka.faults().verifyUsed();
     }
 

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import static io.github.kafkatxn.contract.support.ClusterProbe.commitStart;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -95,7 +96,7 @@ class OnH2Test extends DatabaseContract {
     @EnumSource(names = {"PRODUCE", "TXN_OFFSET_COMMIT", "END_TXN"})
     void afterACrashBeforeTheKafkaCommitTheApplicationIsNotCalledAgain(ApiKey step, ReferenceCluster kafka)
             throws Exception {
-        shop.resetOffset(0);
+        commitStart(shop.admin, shop.name, shop.orders.name(), 2);
         shop.order("a", "bad", "b");
         FaultRule lost = kafka.faults().on(step).everyTime().closeBeforeHandling();
         Processor first = shop.start(shop.processor(shop.database, shop::pay)

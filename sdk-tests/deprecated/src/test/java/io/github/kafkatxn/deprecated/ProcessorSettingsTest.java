@@ -18,7 +18,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -110,7 +112,13 @@ class ProcessorSettingsTest {
     }
 
     @Test
-    void aListenerReceivesTheRecoveryFromAFencing() {
+    void aListenerReceivesTheRecoveryFromAFencing() throws Exception {
+        // Otherwise the fault could hit a transaction that has only the start offset.
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()))) {
+            admin.alterConsumerGroupOffsets("group", Map.of(new TopicPartition("in", 0), new OffsetAndMetadata(0)))
+                    .all()
+                    .get();
+        }
         kafka.faults().on(ApiKeys.END_TXN).answerWith(Errors.PRODUCER_FENCED);
         settings.listener(new ProcessorListener() {
             @Override

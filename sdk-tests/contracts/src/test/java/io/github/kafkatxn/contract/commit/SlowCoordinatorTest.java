@@ -37,7 +37,7 @@ class SlowCoordinatorTest extends ProcessorFixture {
     /** Each transaction of the record fails, but the record does not become a dead letter. */
     @Test
     void commitsThatNeverArriveRepeatNoTransform() {
-        Topics topics = topics(1);
+        Topics topics = withCommittedStart(topics(1));
         feed(topics, 0, 1);
         ProcessorEvents events = new ProcessorEvents();
         AtomicInteger calls = new AtomicInteger();
@@ -62,7 +62,7 @@ class SlowCoordinatorTest extends ProcessorFixture {
     /** The coordinator commits the dead letter, but its response is lost. */
     @Test
     void aDeadLetterInDoubtIsWrittenOnce() {
-        Topics topics = topics(1);
+        Topics topics = withCommittedStart(topics(1));
         ProcessorEvents events = new ProcessorEvents();
         FaultRule unanswered = cluster().faults().on(ApiKey.END_TXN).everyTime().dropAfterHandling();
         feed(topics, 0, 1);
@@ -91,7 +91,7 @@ class SlowCoordinatorTest extends ProcessorFixture {
     @ParameterizedTest(name = "the coordinator commits: {0}")
     @ValueSource(booleans = {true, false})
     void aPartitionRevokedDuringACommitInDoubtIsProcessedOnce(boolean committed) {
-        Topics topics = topics(1);
+        Topics topics = withCommittedStart(topics(1));
         ProcessorEvents events = new ProcessorEvents();
         Fault end = cluster()
                 .faults()

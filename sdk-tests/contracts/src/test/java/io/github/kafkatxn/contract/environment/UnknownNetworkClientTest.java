@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.environment;
 
+import static io.github.kafkatxn.contract.support.ClusterProbe.commitStart;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -73,7 +74,8 @@ class UnknownNetworkClientTest {
                         .producerProperty("config.providers.unknown.class", UnknownInternals.class.getName())
                         .on(in, (record, outputs) -> outputs.send(out, record.key(), record.value()))
                         .build()) {
-            kafka.createTopics("in", "out");
+            kafka.createTopics("in:1", "out:1");
+            commitStart(kafka, "group", "in", 1);
             FaultRule hidden = kafka.faults()
                     .on(ApiKey.END_TXN)
                     .once()

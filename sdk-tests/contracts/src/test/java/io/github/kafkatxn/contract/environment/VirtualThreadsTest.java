@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.environment;
 
+import static io.github.kafkatxn.contract.support.ClusterProbe.commitStart;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -43,6 +44,7 @@ class VirtualThreadsTest {
         for (int i = 0; i < RECORDS; i++) {
             kafka.produce("in", "key" + i % KEYS, String.valueOf(i));
         }
+        commitStart(kafka, "virtual", "in", 1);
         FaultRule lostAnswer = kafka.faults().on(ApiKey.END_TXN).closeAfterHandling();
 
         Path log = folder.resolve("log");

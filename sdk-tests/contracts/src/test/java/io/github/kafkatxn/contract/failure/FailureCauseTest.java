@@ -195,7 +195,7 @@ class FailureCauseTest extends ProcessorFixture {
 
     @Test
     void aCommitWithoutPermissionGivesAdviceThatFitsAProcessor() {
-        Topics topics = topics(1);
+        Topics topics = withCommittedStart(topics(1));
         feed(topics, 0, 1);
         FaultRule denied = cluster()
                 .faults()
@@ -217,7 +217,7 @@ class FailureCauseTest extends ProcessorFixture {
 
     @Test
     void aCommitStaysInDoubtIfTheLaneLosesItsPartitions() {
-        Topics topics = topics(1);
+        Topics topics = withCommittedStart(topics(1));
         FaultRule lost = cluster().faults().on(ApiKey.END_TXN).everyTime().dropAfterHandling();
         try (CapturedLog log = new CapturedLog()) {
             start(withDefaults(topics)
@@ -243,7 +243,7 @@ class FailureCauseTest extends ProcessorFixture {
 
     @Test
     void aCommitStaysInDoubtIfTheProcessorStops() {
-        Topics topics = topics(1);
+        Topics topics = withCommittedStart(topics(1));
         feed(topics, 0, 1);
         List<TxnError> errors = new CopyOnWriteArrayList<>();
         ProcessorListener listener = new ProcessorListener() {

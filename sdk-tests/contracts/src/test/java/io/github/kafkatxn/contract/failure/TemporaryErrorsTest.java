@@ -111,7 +111,7 @@ class TemporaryErrorsTest extends ProcessorFixture {
      */
     @Test
     void recordsOfALostPartitionAreNotCommitted() {
-        Topics topics = topics(1);
+        Topics topics = withCommittedStart(topics(1));
         feedUniqueKeys(topics, 0, 5);
         FaultRule offsets =
                 cluster().faults().on(ApiKey.TXN_OFFSET_COMMIT).once().hold();
@@ -136,7 +136,7 @@ class TemporaryErrorsTest extends ProcessorFixture {
     /** Interceptors for tracing add a header, and the processor sends the output a second time. */
     @Test
     void anInterceptorAddsItsHeaderOnceToARepeatedOutput() {
-        Topics topics = topics(1);
+        Topics topics = withCommittedStart(topics(1));
         feedUniqueKeys(topics, 0, 5);
         cluster().faults().on(ApiKey.TXN_OFFSET_COMMIT).once().answerWith(Errors.UNKNOWN_SERVER_ERROR);
 

@@ -3,6 +3,7 @@ package io.github.kafkatxn.contract.support;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.github.kafkatxn.cluster.ReferenceCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -269,6 +270,28 @@ public final class ClusterProbe implements AutoCloseable {
             configs.forEach(
                     (key, value) -> assertThat(reported.get(key).value()).isEqualTo(value));
         });
+    }
+
+    /**
+     * Commits offset 0 for a group without members. Otherwise a new processor first commits its start offsets, usually
+     * without records, and that transaction uses up a fault on TxnOffsetCommit or EndTxn.
+     */
+    public static void commitStart(Admin admin, String group, String topic, int partitions) {
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+        for (int partition = 0; partition < partitions; partition++) {
+            offsets.put(new TopicPartition(topic, partition), new OffsetAndMetadata(0));
+        }
+        // The coordinator may learn of a new topic later than its leaders.
+        eventually("the start offsets of " + group)
+                .untilAsserted(() ->
+                        get(admin.alterConsumerGroupOffsets(group, offsets).all()));
+    }
+
+    /** As {@link #commitStart(Admin, String, String, int)}, for a test without an admin client. */
+    public static void commitStart(ReferenceCluster cluster, String group, String topic, int partitions) {
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrapServers()))) {
+            commitStart(admin, group, topic, partitions);
+        }
     }
 
     /** Waits at most 60 seconds for the result of an admin request. */

@@ -101,6 +101,14 @@ public abstract class TopicsFixture extends KafkaFixture {
         return new Topics(unique("group"), topic("in", partitions), topic("out", 1), topic("dead", 1), partitions);
     }
 
+    /**
+     * Commits the start offsets, so that a fault on the first commit of a processor hits a transaction with records.
+     */
+    protected Topics withCommittedStart(Topics topics) {
+        ClusterProbe.commitStart(probe().admin(), topics.group(), topics.in(), topics.partitions());
+        return topics;
+    }
+
     /** Appends records to each partition of the input. */
     protected void feedAll(Topics topics, int count) {
         for (int partition = 0; partition < topics.partitions(); partition++) {

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.topic;
 
+import static io.github.kafkatxn.contract.support.ClusterProbe.commitStart;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -33,10 +34,8 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TransactionDescription;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serde;
@@ -293,11 +292,7 @@ class OutputTopicsTest {
         kafka.createTopics("in:1", "out:64");
         kafka.produce("in", null, "only");
         // Otherwise the record could join the transaction for the start offset, which needs no new producer.
-        try (Admin admin = admin(kafka)) {
-            admin.alterConsumerGroupOffsets("g", Map.of(new TopicPartition("in", 0), new OffsetAndMetadata(0)))
-                    .all()
-                    .get();
-        }
+        commitStart(kafka, "g", "in", 1);
         AtomicReference<ExactlyOnceProcessor> running = new AtomicReference<>();
         Runnable stop = () -> Objects.requireNonNull(running.get()).stop();
         try (var processor = builder(kafka)
