@@ -28,6 +28,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.Test;
  * their results; it decides nothing about positions. An application numbers the outputs of each partition with a
  * {@link LoopListener}.
  *
- * <p>{@code -Dsimulation.loop.seed} and {@code -Dsimulation.loop.seeds} choose the runs.
+ * <p>{@code -Dsimulation.loop.seed} and {@code -Dsimulation.loop.seeds} choose the further seeds.
  */
 class LoopSimulationTest {
     private static final int CALLS = 250;
@@ -47,8 +48,16 @@ class LoopSimulationTest {
 
     @Test
     void eachRecordIsCommittedOnceAndInOrderWithTheNextNumber() {
-        long first = Long.getLong("simulation.loop.seed", 0);
-        int seeds = Integer.getInteger("simulation.loop.seeds", 150);
+        run(0, 150);
+    }
+
+    @Test
+    @Tag("exhaustive")
+    void furtherSeedsKeepTheSamePromises() {
+        run(Long.getLong("simulation.loop.seed", 150), Integer.getInteger("simulation.loop.seeds", 3_000));
+    }
+
+    private void run(long first, int seeds) {
         System.out.println("-Dsimulation.loop.seed=" + first + " -Dsimulation.loop.seeds=" + seeds);
         for (long seed = first; seed < first + seeds; seed++) {
             try {

@@ -220,11 +220,13 @@ class PositionsTest {
         assertThat(events).endsWith("{in-1=2}", "{in-1=3}", "{in-0=2}");
     }
 
-    @Test
-    void overTheBudgetAPartitionKeepsItsFirstRecordAndCommitsNoDroppedOne() {
+    /** With 8 complete records, the limit of the poll has dropped two before the budget drops more. */
+    @ParameterizedTest
+    @ValueSource(ints = {10, 8})
+    void overTheBudgetAPartitionKeepsItsFirstRecordAndCommitsNoDroppedOne(int complete) {
         heap = 10_000;
         begin();
-        poll(A, 0, 10);
+        poll(A, 0, 10, complete);
         failFirst();
         now += MINUTE;
 
@@ -337,13 +339,17 @@ class PositionsTest {
     }
 
     private void poll(TopicPartition partition, int from, int to) {
+        poll(partition, from, to, to - from);
+    }
+
+    private void poll(TopicPartition partition, int from, int to, int complete) {
         var records = IntStream.range(from, to)
                 .mapToObj(offset -> new ConsumerRecord<>("in", partition.partition(), offset, "", ""))
                 .toList();
         consumer.seek(partition, to);
         positions.polled(
                 new ConsumerRecords<>(Map.of(partition, records), Map.of(partition, new OffsetAndMetadata(to))),
-                List::size,
+                polled -> complete,
                 now);
     }
 

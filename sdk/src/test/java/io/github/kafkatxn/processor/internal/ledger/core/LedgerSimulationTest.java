@@ -43,6 +43,7 @@ class LedgerSimulationTest {
 
     /** Runs the correct protocol with these seeds. */
     private static Set<String> eventsOf(long firstSeed, long seeds) {
+        System.out.println("-Dledger.seed=" + firstSeed + " -Dledger.seeds=" + seeds);
         Set<String> events = new HashSet<>();
         for (long seed = firstSeed; seed < firstSeed + seeds; seed++) {
             ModelCluster cluster = new ModelCluster(seed, Set.of());
