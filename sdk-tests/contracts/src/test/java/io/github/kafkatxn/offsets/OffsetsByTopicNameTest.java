@@ -1,9 +1,9 @@
-package io.github.kafkatxn.wire;
+package io.github.kafkatxn.offsets;
 
-import static io.github.kafkatxn.wire.OffsetsFixture.IN;
-import static io.github.kafkatxn.wire.OffsetsFixture.OTHER;
-import static io.github.kafkatxn.wire.OffsetsFixture.offsets;
-import static io.github.kafkatxn.wire.OffsetsFixture.sendExpectingError;
+import static io.github.kafkatxn.offsets.OffsetsFixture.IN;
+import static io.github.kafkatxn.offsets.OffsetsFixture.OTHER;
+import static io.github.kafkatxn.offsets.OffsetsFixture.offsets;
+import static io.github.kafkatxn.offsets.OffsetsFixture.sendExpectingError;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;

@@ -1,4 +1,4 @@
-package io.github.kafkatxn.wire;
+package io.github.kafkatxn.offsets;
 
 import static io.github.kafkatxn.contract.support.Calls.retry;
 import static io.github.kafkatxn.contract.support.ClusterProbe.awaitMarkers;

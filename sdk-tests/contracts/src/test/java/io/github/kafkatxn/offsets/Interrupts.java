@@ -1,4 +1,4 @@
-package io.github.kafkatxn.wire;
+package io.github.kafkatxn.offsets;
 
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;

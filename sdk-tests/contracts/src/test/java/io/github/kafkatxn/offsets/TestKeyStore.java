@@ -1,4 +1,4 @@
-package io.github.kafkatxn.wire;
+package io.github.kafkatxn.offsets;
 
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.github.kafkatxn.wire;
+package io.github.kafkatxn.offsets;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import java.io.Closeable;

@@ -1,7 +1,7 @@
-package io.github.kafkatxn.wire;
+package io.github.kafkatxn.offsets;
 
-import static io.github.kafkatxn.wire.OffsetsFixture.GROUP;
-import static io.github.kafkatxn.wire.OffsetsFixture.IN;
+import static io.github.kafkatxn.offsets.OffsetsFixture.GROUP;
+import static io.github.kafkatxn.offsets.OffsetsFixture.IN;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

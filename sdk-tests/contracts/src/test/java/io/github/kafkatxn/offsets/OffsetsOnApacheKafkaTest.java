@@ -1,7 +1,7 @@
-package io.github.kafkatxn.wire;
+package io.github.kafkatxn.offsets;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
-import static io.github.kafkatxn.wire.OffsetsFixture.get;
+import static io.github.kafkatxn.offsets.OffsetsFixture.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -1,4 +1,4 @@
-package io.github.kafkatxn.wire;
+package io.github.kafkatxn.offsets;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,10 +1,10 @@
-package io.github.kafkatxn.wire;
+package io.github.kafkatxn.offsets;
 
-import static io.github.kafkatxn.wire.OffsetsFixture.IN;
-import static io.github.kafkatxn.wire.OffsetsFixture.IN_1;
-import static io.github.kafkatxn.wire.OffsetsFixture.OTHER;
-import static io.github.kafkatxn.wire.OffsetsFixture.group;
-import static io.github.kafkatxn.wire.OffsetsFixture.offsets;
+import static io.github.kafkatxn.offsets.OffsetsFixture.IN;
+import static io.github.kafkatxn.offsets.OffsetsFixture.IN_1;
+import static io.github.kafkatxn.offsets.OffsetsFixture.OTHER;
+import static io.github.kafkatxn.offsets.OffsetsFixture.group;
+import static io.github.kafkatxn.offsets.OffsetsFixture.offsets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

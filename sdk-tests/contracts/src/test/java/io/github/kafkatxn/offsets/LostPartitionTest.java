@@ -1,8 +1,8 @@
-package io.github.kafkatxn.wire;
+package io.github.kafkatxn.offsets;
 
-import static io.github.kafkatxn.wire.OffsetsFixture.IN;
-import static io.github.kafkatxn.wire.OffsetsFixture.group;
-import static io.github.kafkatxn.wire.OffsetsFixture.offsets;
+import static io.github.kafkatxn.offsets.OffsetsFixture.IN;
+import static io.github.kafkatxn.offsets.OffsetsFixture.group;
+import static io.github.kafkatxn.offsets.OffsetsFixture.offsets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
@@ -28,7 +28,9 @@ class LostPartitionTest {
             Transaction<String, String> transaction = fixture.begin();
 
             var result = transaction.sendOffsetsToTransaction(
-                    offsets(5, IN), () -> fixture.commits().isEmpty() ? Optional.of(group()) : Optional.empty(), Map.of());
+                    offsets(5, IN),
+                    () -> fixture.commits().isEmpty() ? Optional.of(group()) : Optional.empty(),
+                    Map.of());
 
             assertThat(result.error().map(TxnError::cause)).containsInstanceOf(CommitFailedException.class);
             fixture.assertAbortKeepsProducerUsable(transaction);

@@ -1,4 +1,0 @@
-@NullMarked
-package io.github.kafkatxn.wire;
-
-import org.jspecify.annotations.NullMarked;
