@@ -32,7 +32,6 @@ import org.junit.jupiter.api.Timeout;
 /** The producer sends offsets by topic name if it cannot use topic ids, and reports the reason to its listener. */
 @Timeout(180)
 @WithKafka
-@Tag("exhaustive")
 class OffsetsByTopicNameTest {
 
     @Test
@@ -52,6 +51,7 @@ class OffsetsByTopicNameTest {
      */
     @Test
     @WithKafka(maxVersions = "TXN_OFFSET_COMMIT:5")
+    @Tag("exhaustive")
     void theCheckOfTheTopicIdNeedsNoPartitionList(ReferenceCluster cluster) {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
             fixture.commit(5, IN, OTHER);
@@ -66,6 +66,7 @@ class OffsetsByTopicNameTest {
     /** Version 4 does not add the group to the transaction. */
     @Test
     @WithKafka(maxVersions = "TXN_OFFSET_COMMIT:4")
+    @Tag("exhaustive")
     void aCoordinatorWithoutVersion5IsAnError(ReferenceCluster cluster) {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
             Transaction<String, String> transaction = fixture.begin();
@@ -79,6 +80,7 @@ class OffsetsByTopicNameTest {
     }
 
     @Test
+    @Tag("exhaustive")
     void ifOneTopicHasNoIdAllAreSentByName(ReferenceCluster cluster) {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
             cluster.faults()
@@ -99,6 +101,7 @@ class OffsetsByTopicNameTest {
 
     /** The call needs two requests, and only one of them contains the topic without an id. */
     @Test
+    @Tag("exhaustive")
     void ifOneTopicHasNoIdAllRequestsOfTheCallUseNames(ReferenceCluster cluster) {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
             cluster.faults()
@@ -125,6 +128,7 @@ class OffsetsByTopicNameTest {
 
     @Test
     @WithKafka(maxVersions = "METADATA:9")
+    @Tag("exhaustive")
     void aClusterWithoutTopicIdsGetsTopicNames(ReferenceCluster cluster) {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
             fixture.commit(5, IN);
@@ -140,6 +144,7 @@ class OffsetsByTopicNameTest {
 
     /** The topic may have been recreated. With the name, the broker would store the old offsets for the new topic. */
     @Test
+    @Tag("exhaustive")
     void aTopicWhoseIdWasKnownIsNeverSentByName(ReferenceCluster cluster) {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
             fixture.commit(5, IN);
@@ -160,6 +165,7 @@ class OffsetsByTopicNameTest {
     /** During a rolling upgrade one node still has version 5. */
     @Test
     @WithKafka(nodes = 3)
+    @Tag("exhaustive")
     void duringAnUpgradeTheVersionOfTheCoordinatorCounts(ReferenceCluster cluster) {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
             int coordinator = cluster.leader(cluster.groupPartition(OffsetsFixture.GROUP));
@@ -187,6 +193,7 @@ class OffsetsByTopicNameTest {
     /** {@code transaction.version} is a feature of the cluster, but one node does not report it yet. */
     @Test
     @WithKafka(nodes = 3)
+    @Tag("exhaustive")
     void aNodeThatDoesNotReportTheTransactionVersionIsIgnored(ReferenceCluster cluster) {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
             int coordinator = cluster.leader(cluster.groupPartition(OffsetsFixture.GROUP));

@@ -60,6 +60,7 @@ class DeadLetterGuardTest extends GuardFixture {
         assertThat(letters).hasSize(2);
     }
 
+    /** The example in the Javadoc of {@link DeadLetterGuard}. */
     @Test
     void threeTimesTheLimitInheritFromAnOwnFailureOfTheirKey() {
         ownFailureWithRecordsBehind(12);
@@ -67,6 +68,7 @@ class DeadLetterGuardTest extends GuardFixture {
         giveUpAll(13);
 
         assertThat(letters).as("one own failure, six heirs, and two that count").hasSize(9);
+        assertThat(minutesOfLetters(3)).as("offsets 9 to 11").containsExactly(1L, 1L, 3L);
     }
 
     @Test
