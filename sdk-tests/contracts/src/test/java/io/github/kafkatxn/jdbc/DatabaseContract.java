@@ -431,6 +431,7 @@ abstract class DatabaseContract extends StatementsContract {
     }
 
     @Test
+    @Tag("exhaustive")
     void theGaugesShowTheBacklogOfTheOutbox() throws Exception {
         Outbox withoutRelay = shop.outbox(shop.database);
         withoutRelay.close();

@@ -53,7 +53,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The contract on H2 and the reference cluster, and the cases that need faults of Kafka. */
 @WithKafka
-@Tag("exhaustive")
 class OnH2Test extends DatabaseContract {
 
     @BeforeEach
@@ -63,6 +62,7 @@ class OnH2Test extends DatabaseContract {
 
     /** An Error ends a processor without a further commit, like a crash. Each instance gets one step further. */
     @Test
+    @Tag("exhaustive")
     void aProcessorCrashesBetweenEveryTwoSteps(ReferenceCluster kafka) throws Exception {
         List<String> good = new ArrayList<>();
         boolean crashed = true;
@@ -117,6 +117,7 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
+    @Tag("exhaustive")
     void aStopLogsTheStackTraceOfABlockedWorker() throws Exception {
         AtomicBoolean hangs = new AtomicBoolean();
         Semaphore responses = new Semaphore(0);
@@ -157,6 +158,7 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
+    @Tag("exhaustive")
     void theRecordsOfARecreatedTopicAreAppliedOnce(ReferenceCluster kafka) throws Exception {
         shop.order("old");
         shop.start(shop.processor(shop.database, shop::pay).consumerProperty("metadata.max.age.ms", 1_000));
@@ -193,6 +195,7 @@ class OnH2Test extends DatabaseContract {
 
     /** For example, a cached future throws the same object at each call. */
     @Test
+    @Tag("exhaustive")
     void aReusedExceptionDoesNotRepeatAnEarlierOutage() throws Exception {
         RuntimeException cached = new IllegalStateException("unknown customer");
         AtomicInteger calls = new AtomicInteger();
@@ -211,6 +214,7 @@ class OnH2Test extends DatabaseContract {
 
     /** The connection breaks by chance for one record, and because of the record for another one. */
     @Test
+    @Tag("exhaustive")
     void onlyARepeatedRejectionOnABrokenConnectionMakesADeadLetter() throws Exception {
         AtomicInteger callsForGood = new AtomicInteger();
         shop.order("good", "invalid", "last");
@@ -231,6 +235,7 @@ class OnH2Test extends DatabaseContract {
     }
 
     @Test
+    @Tag("exhaustive")
     void theTimeoutOfALaterRecordInATransactionIsLogged() throws Exception {
         AtomicInteger calls = new AtomicInteger();
         shop.order("first", "slow");
@@ -276,6 +281,7 @@ class OnH2Test extends DatabaseContract {
 
     /** Each pause ends while a worker puts its records back, so that another worker can take them at once. */
     @Test
+    @Tag("exhaustive")
     void shortPausesDoNotLetTwoWorkersApplyOnePartition() throws Exception {
         List<String> orders = Shop.numbered("order", 600);
         shop.order(0, orders);
@@ -430,6 +436,7 @@ class OnH2Test extends DatabaseContract {
 
     /** Otherwise auto.offset.reset=latest would skip the stored outputs after a crash. */
     @Test
+    @Tag("exhaustive")
     void noRecordIsAppliedBeforeTheGroupHasAnOffset(ReferenceCluster kafka) throws Exception {
         shop.order("a");
         FaultRule lost = kafka.faults().on(ApiKey.TXN_OFFSET_COMMIT).everyTime().closeBeforeHandling();
@@ -503,6 +510,7 @@ class OnH2Test extends DatabaseContract {
 
     /** A transform that exceeds its timeout by 10 seconds stops the processor. */
     @Test
+    @Tag("exhaustive")
     void aWaitForAConnectionDoesNotCountForTheTransformTimeout() throws Exception {
         AtomicBoolean away = new AtomicBoolean(true);
         DataSource slow = ObservedDataSource.of(shop.pool, step -> {
@@ -544,6 +552,7 @@ class OnH2Test extends DatabaseContract {
 
     /** The processor reads the offsets between the position in the database and its first record. */
     @Test
+    @Tag("exhaustive")
     void aSlowSearchForSkippedRecordsHoldsNoConnectionAndEndsAtTheStop(ReferenceCluster kafka) throws Exception {
         skipTwoOrders();
         AtomicReference<FaultRule> fetches = new AtomicReference<>();
