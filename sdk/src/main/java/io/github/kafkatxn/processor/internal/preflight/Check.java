@@ -23,7 +23,8 @@ public enum Check {
     SHARE_COMMITS("that the processor may commit claims and dead letters", AtStart.STOPS, ShareChecks::mayCommit),
     TRANSACTIONS("the transactional ids", AtStart.SKIPPED, ClusterChecks::transactions),
     TOPIC_NEEDS("the settings of the library's topics", AtStart.WARNS, LibraryTopicCheck::allNeeds),
-    RETRIES("the open retries", AtStart.WARNS, RetryCheck::run);
+    RETRIES("the open retries", AtStart.WARNS, RetryCheck::run),
+    SHARE_STATE("the topic for the state of share groups", AtStart.WARNS, ShareStateCheck::run);
 
     /** What a check means for the start of a processor. */
     enum AtStart {
