@@ -1,5 +1,9 @@
 package io.github.kafkatxn.examples;
 
+import static org.apache.kafka.clients.consumer.AcknowledgeType.ACCEPT;
+import static org.apache.kafka.clients.consumer.AcknowledgeType.REJECT;
+import static org.apache.kafka.clients.consumer.AcknowledgeType.RELEASE;
+
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
@@ -10,6 +14,7 @@ import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import io.github.kafkatxn.share.TransactionalShareConsumer;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,7 +22,7 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
@@ -63,7 +68,8 @@ public final class ShareWorker implements AutoCloseable {
     }
 
     /**
-     * Writes a record to {@code results} for each one of {@code jobs}, until the process is asked to stop.
+     * Writes a record to {@code results} for each one of {@code jobs}, until the process is asked to stop. An invalid
+     * job goes to {@code jobs-dead} instead.
      *
      * @param args bootstrap servers, and a name that no other running instance has
      */
@@ -107,7 +113,7 @@ public final class ShareWorker implements AutoCloseable {
                 if (error.operation() == Operation.SEND_SHARE_ACKNOWLEDGEMENTS
                         && JOBS_LOST.contains(error.cause().getClass())) {
                     // That includes jobs whose commit in doubt has succeeded.
-                    jobs.forEach(job -> consumer.acknowledge(job, AcknowledgeType.RELEASE));
+                    jobs.forEach(job -> consumer.acknowledge(job, RELEASE));
                     return;
                 }
             }
@@ -118,10 +124,16 @@ public final class ShareWorker implements AutoCloseable {
             "FutureReturnValueIgnored") // if a record or the acknowledgements cannot be sent, the commit fails
     private void transact(ConsumerRecords<String, String> jobs) {
         try (var transaction = begin()) { // Its end aborts a failed transaction.
+            var rejected = new HashSet<ConsumerRecord<String, String>>();
             for (var job : jobs) {
-                transaction.send(new ProducerRecord<>("results", job.key(), "done " + job.value()));
-                consumer.acknowledge(job, AcknowledgeType.ACCEPT);
+                try {
+                    transaction.send(new ProducerRecord<>("results", job.key(), work(job.value())));
+                } catch (IllegalArgumentException invalid) { // Each attempt would throw it.
+                    transaction.send(new ProducerRecord<>("jobs-dead", job.key(), job.value()));
+                    rejected.add(job);
+                }
             }
+            jobs.forEach(job -> consumer.acknowledge(job, rejected.contains(job) ? REJECT : ACCEPT));
             var taken = consumer.acknowledgementsForTransaction().orElseThrow();
             transaction.sendShareAcknowledgementsToTransaction(
                     taken, consumer.shareGroupMetadata().orElseThrow());
@@ -131,6 +143,13 @@ public final class ShareWorker implements AutoCloseable {
             }
             result.orElseThrow();
         }
+    }
+
+    private static String work(String job) {
+        if (job == null || job.isBlank()) {
+            throw new IllegalArgumentException("the job is empty");
+        }
+        return "done " + job;
     }
 
     /** Replaces the producer if the last transaction has left it unusable. */

@@ -32,6 +32,7 @@ class ShareWorkerTest {
         var worker = CompletableFuture.runAsync(() -> ShareWorker.run(kafka.bootstrapServers(), "0", running::get));
         try {
             kafka.awaitLagZero("workers", "jobs");
+            kafka.produce("jobs", "invalid", "");
             kafka.produce("jobs", "42", "dry");
             kafka.awaitLagZero("workers", "jobs");
         } finally {
@@ -40,6 +41,7 @@ class ShareWorkerTest {
         }
 
         assertThat(kafka.records("results")).extracting(TopicRecord::value).containsExactly("done paint", "done dry");
+        assertThat(kafka.records("jobs-dead")).extracting(TopicRecord::key).containsExactly("invalid");
         kafka.faults().verifyUsed();
     }
 
@@ -56,7 +58,7 @@ class ShareWorkerTest {
     }
 
     private static void addJob(ReferenceCluster kafka) {
-        kafka.createTopics("jobs", "results");
+        kafka.createTopics("jobs", "results", "jobs-dead");
         kafka.configureShareGroup("workers");
         kafka.produce("jobs", "42", "paint");
     }

@@ -1,6 +1,5 @@
 package io.github.kafkatxn.loop;
 
-import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.admin.ShareGroupCorrection;
 import io.github.kafkatxn.internal.wire.Deadline;
@@ -9,9 +8,7 @@ import io.github.kafkatxn.share.TransactionalShareConsumer;
 import io.github.kafkatxn.share.internal.ShareCapability;
 import io.github.kafkatxn.share.internal.ShareConsumerAccess;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
@@ -43,7 +40,12 @@ final class ShareStart {
             if (configuresGroup) {
                 configureGroup();
             } else {
-                warnOfUnsafeSettings();
+                ShareGroupCorrection.warnOfUnsafeReading(
+                        admin,
+                        settings.groupId(),
+                        "call configureGroup() of the loop's builder",
+                        LOG,
+                        Deadline.in(CALL_TIMEOUT));
             }
             checked = true;
         }
@@ -71,7 +73,7 @@ final class ShareStart {
     private void configureGroup() {
         try {
             Map<String, String> changed = ShareGroupCorrection.apply(
-                    admin, settings.groupId(), ShareStart::corrections, Deadline.in(CALL_TIMEOUT));
+                    admin, settings.groupId(), ShareGroupCorrection::ofReading, Deadline.in(CALL_TIMEOUT));
             if (!changed.isEmpty()) {
                 LOG.info("Changed settings of the share group {} to {}", settings.groupId(), changed);
             }
@@ -81,28 +83,5 @@ final class ShareStart {
                     : new LoopFailure(LoopErrors.stop(
                             Operation.POLL, e, "remove this cause, or configure the group with kafka-configs.sh."));
         }
-    }
-
-    private void warnOfUnsafeSettings() {
-        String group = settings.groupId();
-        Answer<Map<String, String>> config = admin.groups().config(group, Deadline.in(CALL_TIMEOUT));
-        config.failure()
-                .ifPresent(failure -> LOG.warn(
-                        "Cannot read the configuration of the share group {}, so the loop does not check its settings"
-                                + " (see the guide share-groups.md): {}",
-                        group,
-                        failure.getMessage()));
-        config.value()
-                .ifPresent(values -> corrections(values)
-                        .forEach(correction -> LOG.warn(
-                                "{}: call configureGroup() of the loop's builder",
-                                correction.describe(group, values))));
-    }
-
-    private static List<ShareGroupCorrection> corrections(Map<String, String> values) {
-        return Stream.concat(
-                        ShareGroupCorrection.ofReset(values).stream(),
-                        ShareGroupCorrection.ofIsolation(values).stream())
-                .toList();
     }
 }

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.share;
 
+import io.github.kafkatxn.share.internal.RecordPosition;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
@@ -21,22 +22,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class Acquisitions {
 
-    private record Position(String topic, int partition, long offset) {
-        static Position of(ConsumerRecord<?, ?> record) {
-            return new Position(record.topic(), record.partition(), record.offset());
-        }
-    }
-
     private static final class Acquisition extends WeakReference<ConsumerRecord<?, ?>> {
-        final Position position;
+        final RecordPosition position;
 
         Acquisition(ConsumerRecord<?, ?> record, ReferenceQueue<ConsumerRecord<?, ?>> queue) {
             super(record, queue);
-            this.position = Position.of(record);
+            this.position = RecordPosition.of(record);
         }
     }
 
-    private final Map<Position, Acquisition> watched = new HashMap<>();
+    private final Map<RecordPosition, Acquisition> watched = new HashMap<>();
     private final ReferenceQueue<ConsumerRecord<?, ?>> collected = new ReferenceQueue<>();
 
     /** {@code ConsumerRecord} has no {@code equals}, so the set compares identities. */
@@ -55,16 +50,16 @@ final class Acquisitions {
     /** A poll has returned these records. */
     void received(Iterable<? extends ConsumerRecord<?, ?>> records) {
         if (!watched.isEmpty()) {
-            records.forEach(record -> received(Position.of(record), record));
+            records.forEach(record -> received(RecordPosition.of(record), record));
         }
     }
 
     /** A poll could not deserialize this record. */
     void receivedUnreadable(String topic, int partition, long offset) {
-        received(new Position(topic, partition, offset), null);
+        received(new RecordPosition(topic, partition, offset), null);
     }
 
-    private void received(Position position, @Nullable ConsumerRecord<?, ?> record) {
+    private void received(RecordPosition position, @Nullable ConsumerRecord<?, ?> record) {
         Acquisition acquisition = watched.remove(position);
         ConsumerRecord<?, ?> earlier = acquisition == null ? null : acquisition.get();
         if (earlier != null && earlier != record) {

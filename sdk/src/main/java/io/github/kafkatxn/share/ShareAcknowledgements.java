@@ -1,6 +1,7 @@
 package io.github.kafkatxn.share;
 
 import io.github.kafkatxn.internal.client.ShareConsumerInternals.PartitionAcknowledgements;
+import io.github.kafkatxn.share.internal.AcknowledgementHistory.TakenSet;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -18,8 +19,9 @@ import org.jspecify.annotations.Nullable;
  * Acknowledgements of a share consumer for a transaction (KIP-1289).
  * {@link TransactionalShareConsumer#acknowledgementsForTransaction()} creates them.
  *
- * <p>Thread-safe. After an abort, you can send the same object in the next transaction while the acquisition locks of
- * its records are valid. Or return the records to the consumer with {@link TransactionalShareConsumer#takeBack}.
+ * <p>Thread-safe. After an abort, you can send the same object and all its outputs in the next transaction while the
+ * acquisition locks of its records are valid. Or return the records to the consumer with
+ * {@link TransactionalShareConsumer#takeBack}.
  */
 public final class ShareAcknowledgements {
     private static final byte GAP = 0;
@@ -27,7 +29,7 @@ public final class ShareAcknowledgements {
     private final Map<TopicIdPartition, List<AcknowledgementBatch>> batches;
     private final Map<TopicIdPartition, ? extends PartitionAcknowledgements<?, ?>> taken;
     private final Acquisitions acquisitions;
-    private final boolean strict;
+    private final @Nullable TakenSet history;
 
     /** The acquisitions that these acknowledgements belong to. */
     private final List<ConsumerRecord<?, ?>> acquired = new ArrayList<>();
@@ -57,10 +59,10 @@ public final class ShareAcknowledgements {
     ShareAcknowledgements(
             Map<TopicIdPartition, ? extends PartitionAcknowledgements<?, ?>> taken,
             Acquisitions acquisitions,
-            boolean strict) {
+            @Nullable TakenSet history) {
         this.taken = Map.copyOf(taken);
         this.acquisitions = acquisitions;
-        this.strict = strict;
+        this.history = history;
         taken.forEach(this::addAcquisitions);
         acquired.forEach(acquisitions::watch);
         Map<TopicIdPartition, List<AcknowledgementBatch>> all = new HashMap<>();
@@ -112,8 +114,10 @@ public final class ShareAcknowledgements {
         return taken;
     }
 
-    boolean isStrict() {
-        return strict;
+    /** {@return null unless the consumer is strict} */
+    @Nullable
+    TakenSet history() {
+        return history;
     }
 
     boolean isFrom(Acquisitions ofConsumer) {

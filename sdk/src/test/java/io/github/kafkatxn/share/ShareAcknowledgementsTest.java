@@ -32,7 +32,7 @@ class ShareAcknowledgementsTest {
         ShareAcknowledgements acknowledgements = new ShareAcknowledgements(
                 Map.of(PARTITION, new PartitionAcknowledgements<>(1, types, List.of(record))),
                 new Acquisitions(),
-                false);
+                null);
 
         assertThat(acknowledgements.batches())
                 .containsExactly(Map.entry(
@@ -47,7 +47,7 @@ class ShareAcknowledgementsTest {
 
     @Test
     void emptyAcknowledgementsContainNoRecords() {
-        ShareAcknowledgements none = new ShareAcknowledgements(Map.of(), new Acquisitions(), false);
+        ShareAcknowledgements none = new ShareAcknowledgements(Map.of(), new Acquisitions(), null);
         assertThat(none.isEmpty()).isTrue();
         assertThat(none.records()).isZero();
     }
@@ -57,7 +57,7 @@ class ShareAcknowledgementsTest {
         SortedMap<Long, @Nullable AcknowledgeType> types = new TreeMap<>(Map.of(3L, AcknowledgeType.REJECT));
         Acquisitions acquisitions = new Acquisitions();
         ShareAcknowledgements acknowledgements = new ShareAcknowledgements(
-                Map.of(PARTITION, new PartitionAcknowledgements<>(1, types, List.of())), acquisitions, false);
+                Map.of(PARTITION, new PartitionAcknowledgements<>(1, types, List.of())), acquisitions, null);
 
         acquisitions.receivedUnreadable("t", 0, 4);
         assertThat(acknowledgements.redeliveredPartitions()).isEmpty();

@@ -19,6 +19,6 @@ public final class TestAcknowledgements {
                         new PartitionAcknowledgements<>(
                                 0, new TreeMap<>(Map.of(0L, AcknowledgeType.ACCEPT)), List.of())),
                 new Acquisitions(),
-                false);
+                null);
     }
 }

@@ -9,10 +9,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.slf4j.Logger;
 
 /**
  * A setting of a share group that has an unsafe value.
@@ -43,6 +45,27 @@ public record ShareGroupCorrection(String name, String value, Severity severity,
         return Optional.of(new ShareGroupCorrection(
                         ISOLATION, "read_committed", Severity.WARNING, "so it reads records of aborted transactions"))
                 .filter(correction -> "read_uncommitted".equalsIgnoreCase(settings.get(ISOLATION)));
+    }
+
+    /** {@return the corrections for a group with these settings, if it skips old records or reads aborted ones} */
+    public static List<ShareGroupCorrection> ofReading(Map<String, String> settings) {
+        return Stream.concat(ofReset(settings).stream(), ofIsolation(settings).stream())
+                .toList();
+    }
+
+    /** Logs each correction {@link #ofReading}, or why the settings of the group are unknown. */
+    public static void warnOfUnsafeReading(
+            ClusterAdmin admin, String groupId, String howToSet, Logger log, Deadline deadline) {
+        Answer<Map<String, String>> config = admin.groups().config(groupId, deadline);
+        config.failure()
+                .ifPresent(failure -> log.warn(
+                        "Cannot read the configuration of the share group {}, so the library does not check its settings"
+                                + " (see the guide share-groups.md): {}",
+                        groupId,
+                        failure.getMessage()));
+        config.value()
+                .ifPresent(values -> ofReading(values)
+                        .forEach(correction -> log.warn("{}: {}", correction.describe(groupId, values), howToSet)));
     }
 
     /** {@return the problem and the value to set, for a group with these settings} The caller adds how to set it. */

@@ -3,6 +3,7 @@ package io.github.kafkatxn.share.internal;
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.admin.Features;
+import io.github.kafkatxn.internal.admin.ShareGroupCorrection;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Action;
@@ -24,6 +25,8 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Checks whether a broker can include share acknowledgements in transactions (KIP-1289). The KIP is a draft, so a
@@ -34,6 +37,7 @@ public final class ShareCapability {
     /** The reference cluster announces this feature. */
     private static final String FEATURE = "kip1289.draft.version";
 
+    private static final Logger LOG = LoggerFactory.getLogger(ShareCapability.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private ShareCapability() {}
@@ -63,15 +67,28 @@ public final class ShareCapability {
                 .map(ShareCapability::lacking);
     }
 
-    /** {@return the {@link #refusal} for a strict consumer, or why its brokers have not answered} Waits. */
-    public static Optional<TxnError> ask(Map<String, Object> consumerProperties) {
+    /**
+     * {@return the {@link #refusal} for a strict consumer, or why its brokers have not answered} Waits. Without a
+     * refusal, it warns of unsafe settings of the group.
+     */
+    public static Optional<TxnError> ask(String groupId, Map<String, Object> consumerProperties) {
         Map<String, Object> properties = Bootstrap.connectionProperties(consumerProperties);
         // Unlike a consumer, an admin client rejects a value below request.timeout.ms.
         properties.remove(CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG);
         try (ClusterAdmin admin = ClusterAdmin.lasting(properties, waited -> false)) {
             Deadline deadline = Deadline.in(TIMEOUT);
-            return refusal(admin.repeat(deadline, () -> admin.features(deadline), Answer.Kind.UNAVAILABLE)
-                    .get());
+            Optional<TxnError> refusal =
+                    refusal(admin.repeat(deadline, () -> admin.features(deadline), Answer.Kind.UNAVAILABLE)
+                            .get());
+            if (refusal.isEmpty()) {
+                ShareGroupCorrection.warnOfUnsafeReading(
+                        admin,
+                        groupId,
+                        "use kafka-configs.sh --alter --group " + groupId + " --add-config",
+                        LOG,
+                        deadline);
+            }
+            return refusal;
         } catch (KafkaException e) {
             if (Thread.currentThread().isInterrupted()) {
                 throw new InterruptException("interrupted while asking the brokers whether they support KIP-1289");

@@ -2,6 +2,7 @@ package io.github.kafkatxn.share.internal;
 
 import io.github.kafkatxn.internal.client.HeldBatches;
 import io.github.kafkatxn.share.ShareAcknowledgements;
+import io.github.kafkatxn.share.internal.AcknowledgementHistory.TakenSet;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +18,8 @@ public final class ShareConsumerAccess {
         @Nullable
         HeldBatches<?, ?> heldBatches(AutoCloseable consumer);
 
-        boolean isStrict(ShareAcknowledgements acknowledgements);
+        @Nullable
+        TakenSet history(ShareAcknowledgements acknowledgements);
 
         void releaseCorruptBatches(AutoCloseable consumer);
     }
@@ -36,10 +38,10 @@ public final class ShareConsumerAccess {
         Objects.requireNonNull(accessor).releaseCorruptBatches(consumer);
     }
 
-    /** {@return whether the acknowledgements are from a consumer of {@code createStrict}} */
-    public static boolean isStrict(ShareAcknowledgements acknowledgements) {
+    /** {@return null unless the acknowledgements are from a consumer of {@code createStrict}} */
+    public static @Nullable TakenSet history(ShareAcknowledgements acknowledgements) {
         Accessor registered = accessor;
-        return registered != null && registered.isStrict(acknowledgements);
+        return registered == null ? null : registered.history(acknowledgements);
     }
 
     /**

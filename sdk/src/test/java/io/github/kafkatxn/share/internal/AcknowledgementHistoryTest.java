@@ -1,0 +1,125 @@
+package io.github.kafkatxn.share.internal;
+
+import static org.apache.kafka.clients.consumer.AcknowledgeType.ACCEPT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.share.internal.AcknowledgementHistory.TakenSet;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class AcknowledgementHistoryTest {
+    private final AcknowledgementHistory history = new AcknowledgementHistory();
+
+    @AfterEach
+    void endTransactions() {
+        TransactionTrace.openOnThisThread().forEach(TransactionTrace::end);
+    }
+
+    @Test
+    void aRepeatMayHaveFewerOutputsThanJobs() {
+        acceptAndAbort(1, 0, 1, 2);
+
+        assertThat(commits(take(0, 1, 2), begin(1))).isTrue();
+    }
+
+    @Test
+    void acceptsBeforeTheFirstOutputNeedOneRecordEach() {
+        acceptAndAbort(0, 0, 1, 2);
+        TakenSet set = take(0, 1, 2);
+
+        assertThat(commits(set, begin(2))).isFalse();
+        assertThat(commits(set, begin(3))).isTrue();
+    }
+
+    @Test
+    void theOutputsOfJobsThatAreAcceptedAgainMakeNoRepeat() {
+        acceptAndAbort(3, 0, 1, 2);
+        acceptAndAbort(1, 0);
+        TransactionTrace third = begin(2);
+        accept(1, 2);
+
+        assertThat(commits(take(0, 1, 2), third)).isFalse();
+    }
+
+    @Test
+    void theOutputsOfALaterPollMakeNoRepeat() {
+        acceptAndAbort(1, 0);
+        TransactionTrace second = begin(1);
+        TakenSet set = take(0);
+        assertThat(set.addTo(second)).isEmpty();
+        history.polled();
+        accept(1);
+
+        assertThat(set.checkCommit(second)).isPresent();
+    }
+
+    @Test
+    void theAbortOfAnotherProducerOnTheThreadVoidsNothing() {
+        TransactionTrace withOutputs = begin(1);
+        acceptAndAbort(5, 0);
+
+        assertThat(commits(take(0), withOutputs)).isTrue();
+    }
+
+    @Test
+    void aSetWithOnlyAGapIsEmpty() {
+        TransactionTrace first = begin(1);
+        accept(0);
+        take(0, 1);
+        first.end();
+
+        assertThat(commits(take(1), begin(1))).isFalse();
+    }
+
+    @Test
+    void withoutAFailureAnEmptySetMayOvertakeAnother() {
+        begin(0).end();
+        accept(0);
+        take(0);
+
+        assertThat(commits(take(), begin(1))).isTrue();
+    }
+
+    @Test
+    void aMessageNamesTenRanges() {
+        assertThat(RecordPosition.describe(positions(0, 1, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 23)))
+                .startsWith("offsets 0 to 2 of jobs-0, offset 4 of jobs-0, ")
+                .endsWith("offset 20 of jobs-0 and 2 more");
+    }
+
+    private void acceptAndAbort(int records, long... offsets) {
+        TransactionTrace transaction = begin(records);
+        accept(offsets);
+        transaction.end();
+    }
+
+    private void accept(long... offsets) {
+        positions(offsets).forEach(position -> history.acknowledged(position, ACCEPT));
+    }
+
+    private TakenSet take(long... offsets) {
+        return history.take(positions(offsets));
+    }
+
+    private static boolean commits(TakenSet set, TransactionTrace transaction) {
+        return set.addTo(transaction).or(() -> set.checkCommit(transaction)).isEmpty();
+    }
+
+    private static TransactionTrace begin(int records) {
+        TransactionTrace transaction = new TransactionTrace();
+        transaction.begin();
+        for (int i = 0; i < records; i++) {
+            transaction.countRecord();
+        }
+        return transaction;
+    }
+
+    private static Set<RecordPosition> positions(long... offsets) {
+        return LongStream.of(offsets)
+                .mapToObj(offset -> new RecordPosition("jobs", 0, offset))
+                .collect(Collectors.toSet());
+    }
+}
