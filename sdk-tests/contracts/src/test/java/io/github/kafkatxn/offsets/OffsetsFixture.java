@@ -8,6 +8,7 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.fault.LoggedRequest;
+import io.github.kafkatxn.contract.support.ClusterProbe;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener;
@@ -196,11 +197,7 @@ final class OffsetsFixture implements AutoCloseable {
     }
 
     static <T> T get(KafkaFuture<T> future) {
-        try {
-            return future.get();
-        } catch (Exception e) {
-            throw new AssertionError(e);
-        }
+        return ClusterProbe.get(future);
     }
 
     @Override

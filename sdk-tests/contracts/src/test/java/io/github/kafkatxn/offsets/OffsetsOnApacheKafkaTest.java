@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.apache.ApacheKafka;
 import io.github.kafkatxn.apache.ApacheKafkaSettings;
+import io.github.kafkatxn.contract.support.Certificates;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener;
@@ -154,13 +155,15 @@ class OffsetsOnApacheKafkaTest {
 
     private static ApacheKafkaSettings.Builder withTls(ApacheKafkaSettings.Builder kafka, Path folder)
             throws IOException, InterruptedException {
-        String store = TestKeyStore.create(folder);
+        Path file = folder.resolve("broker.p12");
+        Certificates.createKeyStore(file, "CN=localhost");
+        String store = file.toString();
         return kafka.brokerProperty("ssl.keystore.location", store)
-                .brokerProperty("ssl.keystore.password", TestKeyStore.PASSWORD)
+                .brokerProperty("ssl.keystore.password", Certificates.PASSWORD)
                 .brokerProperty("ssl.truststore.location", store)
-                .brokerProperty("ssl.truststore.password", TestKeyStore.PASSWORD)
+                .brokerProperty("ssl.truststore.password", Certificates.PASSWORD)
                 .clientProperty("ssl.truststore.location", store)
-                .clientProperty("ssl.truststore.password", TestKeyStore.PASSWORD);
+                .clientProperty("ssl.truststore.password", Certificates.PASSWORD);
     }
 
     private void withPlainAndScram(Map<String, Object> plain) {

@@ -9,10 +9,12 @@ import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ManualClock;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.ShareRecord;
+import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.fault.LoggedRequest;
+import io.github.kafkatxn.contract.support.ClusterProbe;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener;
@@ -23,12 +25,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
@@ -210,20 +210,7 @@ final class ShareCluster implements AutoCloseable {
     /** {@return the committed values of {@code out}} */
     List<String> outputs() {
         awaitMarkers(admin, ID);
-        Map<String, Object> properties = new HashMap<>(clientProperties());
-        properties.put("isolation.level", "read_committed");
-        properties.put("fetch.max.wait.ms", 20);
-        List<String> outputs = new ArrayList<>();
-        try (KafkaConsumer<String, String> consumer =
-                new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer())) {
-            consumer.assign(List.of(OUT));
-            consumer.seekToBeginning(List.of(OUT));
-            long end = Objects.requireNonNull(consumer.endOffsets(List.of(OUT)).get(OUT));
-            while (consumer.position(OUT) < end) {
-                consumer.poll(Duration.ofMillis(100)).forEach(record -> outputs.add(record.value()));
-            }
-        }
-        return outputs;
+        return cluster.records(OUT.topic()).stream().map(TopicRecord::value).toList();
     }
 
     /** {@return the states of the records of a partition} Waits until no record is in a transaction. */
@@ -289,11 +276,7 @@ final class ShareCluster implements AutoCloseable {
     }
 
     static <T> T get(KafkaFuture<T> future) {
-        try {
-            return future.get();
-        } catch (Exception e) {
-            throw new AssertionError(e);
-        }
+        return ClusterProbe.get(future);
     }
 
     @Override

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpServer;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.SmallJvm;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -138,10 +139,8 @@ class AgentTest {
                 Class.forName("io.opentelemetry.javaagent.OpenTelemetryAgent", false, AgentTest.class.getClassLoader());
         Path jar = Path.of(
                 agent.getProtectionDomain().getCodeSource().getLocation().toURI());
-        ProcessBuilder builder = new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        List<String> options = List.of(
                 "-Xmx300m",
-                "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
                 "-javaagent:" + jar,
                 "-Dotel.traces.exporter=console",
@@ -151,12 +150,9 @@ class AgentTest {
                 "-Dotel.resource.providers.aws.enabled=false",
                 "-Dotel.resource.providers.azure.enabled=false",
                 "-Dotel.resource.providers.gcp.enabled=false",
-                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-                "-cp",
-                System.getProperty("java.class.path"),
-                main.getName());
-        builder.command().addAll(List.of(arguments));
+                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn");
+        ProcessBuilder builder = SmallJvm.command(options, main, arguments);
         builder.environment().keySet().removeIf(name -> name.startsWith("OTEL_"));
-        return builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
+        return builder.redirectOutput(log.toFile()).start();
     }
 }

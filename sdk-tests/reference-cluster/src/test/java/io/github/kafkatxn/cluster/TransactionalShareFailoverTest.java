@@ -25,6 +25,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ShareFetchResponseData.AcquiredRecords;
 import org.apache.kafka.common.message.WriteTxnMarkersResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -54,6 +56,24 @@ class TransactionalShareFailoverTest {
         COORDINATOR
     }
 
+    @AutoClose
+    private ShareFixture fixture;
+
+    private Member member;
+    private Identity producer;
+
+    /** Node 0 leads the share partition, node 1 its state, and node 2 coordinates the transaction. */
+    @BeforeEach
+    void acquireOneRecord() throws Exception {
+        fixture = new ShareFixture(1);
+        fixture.produce(0, 1);
+        member = fixture.join("m");
+        fixture.moveTo(new Leaders(0, 1, 2, 1));
+        assertThat(fixture.cluster.leader(OUT)).isEqualTo(1);
+        producer = fixture.producer();
+        assertThat(fixture.acquire(member, IN, 1)).hasSize(1);
+    }
+
     static Stream<Arguments> failures() {
         return Stream.of(Step.values())
                 .flatMap(step -> Stream.of(Role.values())
@@ -66,36 +86,26 @@ class TransactionalShareFailoverTest {
     @MethodSource("failures")
     void transactionEndsCorrectlyIfALeaderOrCoordinatorMovesOrStops(Step step, Role role, String how, boolean commit)
             throws Exception {
-        try (ShareFixture fixture = new ShareFixture(1)) {
-            fixture.produce(0, 1);
-            Member member = fixture.join("m");
-            fixture.moveTo(new Leaders(0, 1, 2, 1));
-            Identity producer = fixture.producer();
-            assertThat(fixture.acquire(member, IN, 1)).hasSize(1);
-            assertThat(fixture.write(producer)).isEqualTo(Errors.NONE);
-            assertThat(fixture.acknowledgeInTransaction(member, producer, IN, 0, 0, ACCEPT))
+        assertThat(fixture.write(producer)).isEqualTo(Errors.NONE);
+        acknowledge(producer);
+
+        Optional<FaultRule> held = hold(step);
+        if (step != Step.BEFORE_END) {
+            assertThat(fixture.coordinator().end(5, ID, producer, commit).error())
                     .isEqualTo(Errors.NONE);
-
-            Optional<FaultRule> held = hold(fixture, step);
-            if (step != Step.BEFORE_END) {
-                assertThat(fixture.coordinator().end(5, ID, producer, commit).error())
-                        .isEqualTo(Errors.NONE);
-                held.orElseThrow().awaitHit();
-            }
-            moveOrStop(fixture, role, how);
-            if (step == Step.BEFORE_END) {
-                retryWhile(
-                        () -> fixture.coordinator().end(5, ID, producer, commit).error(),
-                        error -> error != Errors.NONE);
-            }
-            held.ifPresent(FaultRule::release);
-            fixture.await(() -> fixture.coordinator().state(ID).startsWith("Complete"));
-
-            requireResult(fixture, commit);
+            held.orElseThrow().awaitHit();
         }
+        moveOrStop(role, how);
+        if (step == Step.BEFORE_END) {
+            retryWhile(() -> fixture.coordinator().end(5, ID, producer, commit).error(), error -> error != Errors.NONE);
+        }
+        held.ifPresent(FaultRule::release);
+        fixture.await(() -> fixture.coordinator().state(ID).startsWith("Complete"));
+
+        requireResult(commit);
     }
 
-    private static Optional<FaultRule> hold(ShareFixture fixture, Step step) {
+    private Optional<FaultRule> hold(Step step) {
         return switch (step) {
             case BEFORE_END -> Optional.empty();
             case BEFORE_MARKERS ->
@@ -105,7 +115,7 @@ class TransactionalShareFailoverTest {
         };
     }
 
-    private static void moveOrStop(ShareFixture fixture, Role role, String how) throws IOException {
+    private void moveOrStop(Role role, String how) throws IOException {
         TopicPartition partition = switch (role) {
             case SHARE_PARTITION -> IN;
             case STATE_PARTITION -> fixture.cluster.shareStatePartition(GROUP, IN);
@@ -125,7 +135,7 @@ class TransactionalShareFailoverTest {
      * After a commit, no member receives the record again. After an abort, one member receives it once, after the lock
      * has timed out.
      */
-    private static void requireResult(ShareFixture fixture, boolean commit) {
+    private void requireResult(boolean commit) {
         Member other = retryWhile(() -> fixture.join("other"), joined -> false);
         assertThat(fixture.states()).doesNotContain(TX_PENDING);
         // The first fetch makes the leader load the stored state. Then the lock of the first member times out.
@@ -140,176 +150,127 @@ class TransactionalShareFailoverTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void unreachableSharePartitionLeaderReceivesTheMarkerLater(boolean commit) throws Exception {
-        try (ShareFixture fixture = new ShareFixture(1)) {
-            Member member = prepared(fixture);
-            Identity producer = fixture.producer();
-            fixture.acquire(member, IN, 1);
-            assertThat(fixture.acknowledgeInTransaction(member, producer, IN, 0, 0, ACCEPT))
-                    .isEqualTo(Errors.NONE);
-            fixture.cluster.disconnectNodes(0, 1);
-            fixture.coordinator().end(5, ID, producer, commit);
-            fixture.cluster
-                    .requests()
-                    .on(ApiKey.WRITE_TXN_MARKERS)
-                    .node(1)
-                    .answered()
-                    .await(2);
-            assertThat(fixture.coordinator().state(ID)).startsWith("Prepare");
-            assertThat(fixture.states()).containsExactly(TX_PENDING);
-            fixture.cluster.reconnectNodes(0, 1);
-            fixture.coordinator().awaitMarkers(ID);
-            assertThat(fixture.states()).isEqualTo(commit ? List.of() : List.of(ACQUIRED));
-        }
+    void unreachableSharePartitionLeaderReceivesTheMarkerLater(boolean commit) {
+        acknowledge(producer);
+        fixture.cluster.disconnectNodes(0, 1);
+        fixture.coordinator().end(5, ID, producer, commit);
+        fixture.cluster
+                .requests()
+                .on(ApiKey.WRITE_TXN_MARKERS)
+                .node(1)
+                .answered()
+                .await(2);
+        assertThat(fixture.coordinator().state(ID)).startsWith("Prepare");
+        assertThat(fixture.states()).containsExactly(TX_PENDING);
+        fixture.cluster.reconnectNodes(0, 1);
+        fixture.coordinator().awaitMarkers(ID);
+        assertThat(fixture.states()).isEqualTo(commit ? List.of() : List.of(ACQUIRED));
     }
 
     @Test
-    void duplicateMarkerHasNoEffect() throws Exception {
-        try (ShareFixture fixture = new ShareFixture(1)) {
-            Member member = prepared(fixture);
-            Identity producer = fixture.producer();
-            fixture.acquire(member, IN, 1);
-            assertThat(fixture.acknowledgeInTransaction(member, producer, IN, 0, 0, ACCEPT))
-                    .isEqualTo(Errors.NONE);
-            FaultRule twice = fixture.cluster
-                    .faults()
-                    .on(ApiKey.WRITE_TXN_MARKERS)
-                    .topic("__share_group_state")
-                    .handleTwice();
-            Identity next = fixture.end(producer, false);
-            assertThat(twice.hits()).isEqualTo(1);
-            assertThat(fixture.states()).containsExactly(ACQUIRED);
-            assertThat(fixture.acknowledgeInTransaction(member, next, IN, 0, 0, ACCEPT))
-                    .isEqualTo(Errors.NONE);
-            fixture.cluster
-                    .faults()
-                    .on(ApiKey.WRITE_TXN_MARKERS)
-                    .topic("__share_group_state")
-                    .closeAfterHandling();
-            fixture.end(next, true);
-            assertThat(fixture.records()).isEmpty();
-        }
+    void duplicateMarkerHasNoEffect() {
+        acknowledge(producer);
+        FaultRule twice = fixture.cluster
+                .faults()
+                .on(ApiKey.WRITE_TXN_MARKERS)
+                .topic("__share_group_state")
+                .handleTwice();
+        Identity next = fixture.end(producer, false);
+        assertThat(twice.hits()).isEqualTo(1);
+        assertThat(fixture.states()).containsExactly(ACQUIRED);
+        acknowledge(next);
+        fixture.cluster
+                .faults()
+                .on(ApiKey.WRITE_TXN_MARKERS)
+                .topic("__share_group_state")
+                .closeAfterHandling();
+        fixture.end(next, true);
+        assertThat(fixture.records()).isEmpty();
     }
 
     @Test
-    void lateMarkerDoesNotAffectTheNextTransaction() throws Exception {
-        try (ShareFixture fixture = new ShareFixture(1)) {
-            Member member = prepared(fixture);
-            Identity producer = fixture.producer();
-            fixture.acquire(member, IN, 1);
-            assertThat(fixture.acknowledgeInTransaction(member, producer, IN, 0, 0, ACCEPT))
-                    .isEqualTo(Errors.NONE);
-            FaultRule lost = fixture.cluster
-                    .faults()
-                    .on(ApiKey.WRITE_TXN_MARKERS)
-                    .topic("in")
-                    .closeAfterHandling();
-            Identity next = fixture.end(producer, false);
-            assertThat(lost.hits()).isEqualTo(1);
-            assertThat(fixture.states()).containsExactly(ACQUIRED);
-            assertThat(fixture.acknowledgeInTransaction(member, next, IN, 0, 0, ACCEPT))
-                    .isEqualTo(Errors.NONE);
-            assertThat(fixture.states()).containsExactly(TX_PENDING);
-            // Sends the marker of the first transaction again.
-            fixture.cluster.requests().on(ApiKey.WRITE_TXN_MARKERS).topic("in").list().stream()
-                    .limit(1)
-                    .forEach(request -> fixture.at(0).send(2, request.request(), WriteTxnMarkersResponseData.class));
-            assertThat(fixture.states()).containsExactly(TX_PENDING);
-            fixture.end(next, true);
-            assertThat(fixture.records()).isEmpty();
-        }
+    void lateMarkerDoesNotAffectTheNextTransaction() {
+        acknowledge(producer);
+        FaultRule lost = fixture.cluster
+                .faults()
+                .on(ApiKey.WRITE_TXN_MARKERS)
+                .topic("in")
+                .closeAfterHandling();
+        Identity next = fixture.end(producer, false);
+        assertThat(lost.hits()).isEqualTo(1);
+        assertThat(fixture.states()).containsExactly(ACQUIRED);
+        acknowledge(next);
+        assertThat(fixture.states()).containsExactly(TX_PENDING);
+        // Sends the marker of the first transaction again.
+        fixture.cluster.requests().on(ApiKey.WRITE_TXN_MARKERS).topic("in").list().stream()
+                .limit(1)
+                .forEach(request -> fixture.at(0).send(2, request.request(), WriteTxnMarkersResponseData.class));
+        assertThat(fixture.states()).containsExactly(TX_PENDING);
+        fixture.end(next, true);
+        assertThat(fixture.records()).isEmpty();
     }
 
     @Test
     void acknowledgementAfterTheEndOfTheTransactionIsRefused() throws Exception {
-        try (ShareFixture fixture = new ShareFixture(1)) {
-            Member member = prepared(fixture);
-            Identity producer = fixture.producer();
-            fixture.acquire(member, IN, 1);
-            FaultRule late =
-                    fixture.cluster.faults().on(ApiKey.WRITE_SHARE_GROUP_STATE).hold();
-            CompletableFuture<Errors> staged = CompletableFuture.supplyAsync(
-                    () -> fixture.acknowledgeInTransactionOnce(member, producer, IN, 0, 0, ACCEPT));
-            late.awaitHit();
-            try (TransactionClient other = TransactionClient.of(fixture.cluster, 2)) {
-                other.endAndWait(5, ID, producer, false);
-                other.awaitMarkers(ID);
-            }
-            late.release();
-            assertThat(staged.get())
-                    .isIn(Errors.INVALID_PRODUCER_EPOCH, Errors.TRANSACTION_ABORTABLE, Errors.INVALID_TXN_STATE);
-            assertThat(fixture.states()).containsExactly(ACQUIRED);
+        FaultRule late =
+                fixture.cluster.faults().on(ApiKey.WRITE_SHARE_GROUP_STATE).hold();
+        CompletableFuture<Errors> staged = CompletableFuture.supplyAsync(
+                () -> fixture.acknowledgeInTransactionOnce(member, producer, IN, 0, 0, ACCEPT));
+        late.awaitHit();
+        try (TransactionClient other = TransactionClient.of(fixture.cluster, 2)) {
+            other.endAndWait(5, ID, producer, false);
+            other.awaitMarkers(ID);
         }
+        late.release();
+        assertThat(staged.get())
+                .isIn(Errors.INVALID_PRODUCER_EPOCH, Errors.TRANSACTION_ABORTABLE, Errors.INVALID_TXN_STATE);
+        assertThat(fixture.states()).containsExactly(ACQUIRED);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void markerMayArriveBeforeTheResponseOfTheShareCoordinator(boolean commit) throws Exception {
-        try (ShareFixture fixture = new ShareFixture(1)) {
-            Member member = prepared(fixture);
-            Identity producer = fixture.producer();
-            fixture.acquire(member, IN, 1);
-            FaultRule late =
-                    fixture.cluster.faults().on(ApiKey.WRITE_SHARE_GROUP_STATE).holdAnswer();
-            CompletableFuture<Errors> staged = CompletableFuture.supplyAsync(
-                    () -> fixture.acknowledgeInTransactionOnce(member, producer, IN, 0, 0, ACCEPT));
-            late.awaitHit();
-            try (TransactionClient other = TransactionClient.of(fixture.cluster, 2)) {
-                other.endAndWait(5, ID, producer, commit);
-                other.awaitMarkers(ID);
-            }
-            late.release();
-            assertThat(staged.get()).isEqualTo(Errors.NONE);
-            assertThat(fixture.states()).isEqualTo(commit ? List.of() : List.of(ACQUIRED));
+        FaultRule late =
+                fixture.cluster.faults().on(ApiKey.WRITE_SHARE_GROUP_STATE).holdAnswer();
+        CompletableFuture<Errors> staged = CompletableFuture.supplyAsync(
+                () -> fixture.acknowledgeInTransactionOnce(member, producer, IN, 0, 0, ACCEPT));
+        late.awaitHit();
+        try (TransactionClient other = TransactionClient.of(fixture.cluster, 2)) {
+            other.endAndWait(5, ID, producer, commit);
+            other.awaitMarkers(ID);
         }
+        late.release();
+        assertThat(staged.get()).isEqualTo(Errors.NONE);
+        assertThat(fixture.states()).isEqualTo(commit ? List.of() : List.of(ACQUIRED));
     }
 
     @Test
-    void lostResponseOfTheShareCoordinatorIsRetried() throws Exception {
-        try (ShareFixture fixture = new ShareFixture(1)) {
-            Member member = prepared(fixture);
-            Identity producer = fixture.producer();
-            fixture.acquire(member, IN, 1);
-            FaultRule lost =
-                    fixture.cluster.faults().on(ApiKey.WRITE_SHARE_GROUP_STATE).closeAfterHandling();
-            assertThat(fixture.acknowledgeInTransaction(member, producer, IN, 0, 0, ACCEPT))
-                    .isEqualTo(Errors.NONE);
-            assertThat(lost.hits()).isEqualTo(1);
-            fixture.end(producer, true);
-            assertThat(fixture.records()).isEmpty();
-        }
+    void lostResponseOfTheShareCoordinatorIsRetried() {
+        FaultRule lost =
+                fixture.cluster.faults().on(ApiKey.WRITE_SHARE_GROUP_STATE).closeAfterHandling();
+        acknowledge(producer);
+        assertThat(lost.hits()).isEqualTo(1);
+        fixture.end(producer, true);
+        assertThat(fixture.records()).isEmpty();
     }
 
     @Test
-    void memberKeepsAbortedRecordsUnderANewLeader() throws Exception {
-        try (ShareFixture fixture = new ShareFixture(1)) {
-            Member member = prepared(fixture);
-            Identity producer = fixture.producer();
-            fixture.acquire(member, IN, 1);
-            assertThat(fixture.acknowledgeInTransaction(member, producer, IN, 0, 0, ACCEPT))
-                    .isEqualTo(Errors.NONE);
-            fixture.cluster.moveLeader(IN, 2);
-            Member other = fixture.join("other");
-            assertThat(fixture.acquire(other, IN, 1)).isEmpty();
-            assertThat(fixture.states()).containsExactly(TX_PENDING);
-            Identity next = fixture.end(producer, false);
-            assertThat(fixture.states()).containsExactly(ACQUIRED);
-            assertThat(fixture.acknowledgeInTransaction(fixture.refreshed(member), next, IN, 0, 0, ACCEPT))
-                    .isEqualTo(Errors.NONE);
-            fixture.end(next, true);
-            assertThat(fixture.records()).isEmpty();
-        }
+    void memberKeepsAbortedRecordsUnderANewLeader() {
+        acknowledge(producer);
+        fixture.cluster.moveLeader(IN, 2);
+        Member other = fixture.join("other");
+        assertThat(fixture.acquire(other, IN, 1)).isEmpty();
+        assertThat(fixture.states()).containsExactly(TX_PENDING);
+        Identity next = fixture.end(producer, false);
+        assertThat(fixture.states()).containsExactly(ACQUIRED);
+        assertThat(fixture.acknowledgeInTransaction(fixture.refreshed(member), next, IN, 0, 0, ACCEPT))
+                .isEqualTo(Errors.NONE);
+        fixture.end(next, true);
+        assertThat(fixture.records()).isEmpty();
     }
 
-    /**
-     * Produces one record and joins one member. Node 0 leads the share partition, node 1 its state, and node 2
-     * coordinates the transaction.
-     */
-    private static Member prepared(ShareFixture fixture) {
-        fixture.produce(0, 1);
-        Member member = fixture.join("m");
-        fixture.moveTo(new Leaders(0, 1, 2, 1));
-        assertThat(fixture.cluster.leader(OUT)).isEqualTo(1);
-        return member;
+    private void acknowledge(Identity transaction) {
+        assertThat(fixture.acknowledgeInTransaction(member, transaction, IN, 0, 0, ACCEPT))
+                .isEqualTo(Errors.NONE);
     }
 }

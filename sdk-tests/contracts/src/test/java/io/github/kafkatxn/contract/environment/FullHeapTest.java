@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.SmallJvm;
 import io.github.kafkatxn.jdbc.Database;
 import io.github.kafkatxn.jdbc.Outbox;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
@@ -20,6 +21,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -43,15 +45,7 @@ class FullHeapTest {
     @Tag("exhaustive")
     void theThreadsOfAPoolAndAnOutboxSurvive(@TempDir Path folder) throws Exception {
         Path output = folder.resolve("output");
-        Process application = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx48m",
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Application.class.getName())
-                .redirectErrorStream(true)
+        Process application = SmallJvm.command(List.of("-Xmx48m", "-XX:+UseSerialGC"), Application.class)
                 .redirectOutput(output.toFile())
                 .start();
         try {

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.SmallJvm;
 import io.github.kafkatxn.processor.Processor;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.spi.ToolProvider;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -73,15 +75,12 @@ class ModulePathTest {
                 Files.writeString(folder.resolve("Main.java"), MAIN));
         Path log = folder.resolve("log");
 
-        Process application = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
+        Process application = SmallJvm.command(List.of(
                         "-p",
                         libraries + File.pathSeparator + classes,
                         "-m",
                         "app/app.Main",
-                        cluster.bootstrapServers())
-                .redirectErrorStream(true)
+                        cluster.bootstrapServers()))
                 .redirectOutput(log.toFile())
                 .start();
         try {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.apache.ApacheKafka;
 import io.github.kafkatxn.contract.support.ApacheKafkaTarget;
+import io.github.kafkatxn.contract.support.Certificates;
 import io.github.kafkatxn.contract.support.KafkaTarget;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ShareFixture;

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultPlan;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.contract.support.Calls;
@@ -240,12 +241,8 @@ class PoolFailuresTest extends ProducerFixture {
                 defaults().property("client.id", clientId).transactionTimeout(Duration.ofSeconds(2));
         try (TransactionPool<String, String> pool = pool(settings, 1)) {
             assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
-            FaultRule lost = cluster()
-                    .faults()
-                    .on(ApiKey.END_TXN)
-                    .clientId(clientId + "-0")
-                    .everyTime()
-                    .dropBeforeHandling();
+            FaultRule lost =
+                    onFirstProducer(ApiKey.END_TXN, clientId).everyTime().dropBeforeHandling();
             CompletableFuture<BatchResult> call = CompletableFuture.supplyAsync(() -> send(pool, LONG, out, "b"));
             lost.awaitHit();
             probe().awaitNoOpenTransaction(out);
@@ -264,12 +261,7 @@ class PoolFailuresTest extends ProducerFixture {
         String clientId = unique("client");
         try (TransactionPool<String, String> pool = pool(settings().property("client.id", clientId), 1)) {
             assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
-            FaultRule slow = cluster()
-                    .faults()
-                    .on(ApiKey.PRODUCE)
-                    .clientId(clientId + "-0")
-                    .once()
-                    .holdAnswer();
+            FaultRule slow = onFirstProducer(ApiKey.PRODUCE, clientId).once().holdAnswer();
             CompletableFuture<BatchResult> call = CompletableFuture.supplyAsync(() -> send(pool, LONG, out, "b"));
             slow.awaitHit();
             CompletableFuture<Void> released = CompletableFuture.runAsync(() -> {
@@ -329,10 +321,7 @@ class PoolFailuresTest extends ProducerFixture {
     @Test
     void closeDoesNotWarnAboutAProducerThatThePoolIsReplacing() throws InterruptedException {
         String clientId = unique("client");
-        cluster()
-                .faults()
-                .on(ApiKey.INIT_PRODUCER_ID)
-                .clientId(clientId + "-0")
+        onFirstProducer(ApiKey.INIT_PRODUCER_ID, clientId)
                 .once()
                 .answerWith(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
         var settings = settings()
@@ -386,12 +375,7 @@ class PoolFailuresTest extends ProducerFixture {
                 settings().property("client.id", clientId).closeTimeout(Duration.ofSeconds(4));
         TransactionPool<String, String> pool = pool(settings, 1);
         assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
-        FaultRule slow = cluster()
-                .faults()
-                .on(ApiKey.PRODUCE)
-                .clientId(clientId + "-0")
-                .once()
-                .holdAnswer();
+        FaultRule slow = onFirstProducer(ApiKey.PRODUCE, clientId).once().holdAnswer();
         CompletableFuture<BatchResult> call = CompletableFuture.supplyAsync(() -> send(pool, LONG, out, "b"));
         slow.awaitHit();
         CompletableFuture<Void> closed = CompletableFuture.runAsync(pool::close);
@@ -431,12 +415,7 @@ class PoolFailuresTest extends ProducerFixture {
                 TransactionPool<String, String> pool =
                         pool(defaults().property("client.id", clientId).listener(metrics), 1)) {
             assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
-            FaultRule slow = cluster()
-                    .faults()
-                    .on(ApiKey.END_TXN)
-                    .clientId(clientId + "-0")
-                    .once()
-                    .holdAnswer();
+            FaultRule slow = onFirstProducer(ApiKey.END_TXN, clientId).once().holdAnswer();
             assertThat(send(pool, Duration.ofSeconds(3), out, "b")).isInstanceOf(InDoubt.class);
             slow.release();
             assertThat(send(pool, LONG, out, "c")).isInstanceOf(Committed.class);
@@ -473,6 +452,10 @@ class PoolFailuresTest extends ProducerFixture {
                 .hasMessageContaining("schema registry");
 
         assertThat(open).hasValue(0);
+    }
+
+    private Fault onFirstProducer(ApiKey api, String clientId) {
+        return cluster().faults().on(api).clientId(clientId + "-0");
     }
 
     private ProducerSettings.Builder defaults() {

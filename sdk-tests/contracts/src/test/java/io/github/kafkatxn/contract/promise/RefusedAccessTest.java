@@ -1,13 +1,9 @@
 package io.github.kafkatxn.contract.promise;
 
-import static io.github.kafkatxn.contract.support.OnCluster.Kind.OWN;
+import static io.github.kafkatxn.contract.support.OnCluster.Kind.APACHE_KAFKA;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 
-import io.github.kafkatxn.apache.ApacheKafka;
-import io.github.kafkatxn.contract.support.ApacheKafkaTarget;
-import io.github.kafkatxn.contract.support.KafkaTarget;
 import io.github.kafkatxn.contract.support.OnCluster;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 
@@ -25,14 +21,6 @@ class RefusedAccessTest {
 
     @Nested
     @Tag("exhaustive")
-    @OnCluster(OWN)
-    class OnApacheKafka extends RefusedAccessContract {
-        @AutoClose
-        private final ApacheKafka kafka = ApacheKafka.builder()
-                .user("worker", "worker-secret")
-                .quickStart()
-                .start();
-
-        final KafkaTarget target = new ApacheKafkaTarget(kafka, 2, "worker");
-    }
+    @OnCluster(value = APACHE_KAFKA, acls = true)
+    class OnApacheKafka extends RefusedAccessContract {}
 }

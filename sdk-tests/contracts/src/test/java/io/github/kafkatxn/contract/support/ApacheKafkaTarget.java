@@ -16,6 +16,16 @@ public record ApacheKafkaTarget(
         return new ApacheKafkaTarget(ApacheKafka.shared(transactionVersion), transactionVersion, null);
     }
 
+    /** Starts a broker on which the user of the tests has no permissions yet. The caller closes it. */
+    static ApacheKafkaTarget startWithAcls(int transactionVersion) {
+        ApacheKafka kafka = ApacheKafka.builder()
+                .transactionVersion(transactionVersion)
+                .user("alice", "alice-secret")
+                .quickStart()
+                .start();
+        return new ApacheKafkaTarget(kafka, transactionVersion, "alice");
+    }
+
     @Override
     public Map<String, Object> clientConfig() {
         return user == null ? kafka.adminConfig() : kafka.clientConfig(user);

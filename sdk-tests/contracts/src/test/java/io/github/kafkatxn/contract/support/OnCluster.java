@@ -20,7 +20,7 @@ public @interface OnCluster {
     enum Kind {
         /** A new reference cluster of three nodes. */
         REFERENCE,
-        /** The Apache Kafka that all tests of a JVM share. Tag the class {@code exhaustive}. */
+        /** The Apache Kafka that all tests of a JVM share, or a new one for ACLs. Tag the class {@code exhaustive}. */
         APACHE_KAFKA,
         /** Apache Kafka in a new container. Tag the class {@code docker}. */
         CONTAINER,
@@ -30,12 +30,15 @@ public @interface OnCluster {
 
     Kind value();
 
-    /** The level of {@code transaction.version}, for the reference cluster and the shared Apache Kafka. */
+    /** The level of {@code transaction.version}, for the reference cluster and Apache Kafka. */
     int transactionVersion() default 2;
 
     /** The level of {@code share.version}, for the reference cluster. Level 3 has KIP-1289. */
     int shareVersion() default DEFAULT_SHARE_VERSION;
 
-    /** Whether the user of the tests has only the permissions that ACLs grant, for the reference cluster. */
+    /**
+     * Whether the user of the tests has only the permissions that ACLs grant, for the reference cluster and Apache
+     * Kafka.
+     */
     boolean acls() default false;
 }

@@ -23,7 +23,10 @@ final class OnClusterExtension implements BeforeAllCallback {
         refuseUnsupported(on, type);
         return switch (on.value()) {
             case REFERENCE -> startOnce(owner, () -> ReferenceClusterTarget.start(on));
-            case APACHE_KAFKA -> ApacheKafkaTarget.shared(on.transactionVersion());
+            case APACHE_KAFKA ->
+                on.acls()
+                        ? startOnce(owner, () -> ApacheKafkaTarget.startWithAcls(on.transactionVersion()))
+                        : ApacheKafkaTarget.shared(on.transactionVersion());
             case CONTAINER -> startOnce(owner, ContainerTarget::start);
             case OWN ->
                 fieldOf(context.getRequiredTestInstances().findInstance(type).orElseThrow());
@@ -44,11 +47,11 @@ final class OnClusterExtension implements BeforeAllCallback {
 
     /** Otherwise a test would pass on another cluster than the one that it names. */
     private static void refuseUnsupported(OnCluster on, Class<?> type) {
-        boolean features = on.acls() || on.shareVersion() != OnCluster.DEFAULT_SHARE_VERSION;
+        boolean defaultShareVersion = on.shareVersion() == OnCluster.DEFAULT_SHARE_VERSION;
         boolean supported = switch (on.value()) {
             case REFERENCE -> true;
-            case APACHE_KAFKA -> !features;
-            case CONTAINER, OWN -> !features && on.transactionVersion() == 2;
+            case APACHE_KAFKA -> defaultShareVersion;
+            case CONTAINER, OWN -> defaultShareVersion && !on.acls() && on.transactionVersion() == 2;
         };
         if (!supported) {
             throw new ExtensionConfigurationException(type.getName() + ": " + on.value() + " does not support " + on);

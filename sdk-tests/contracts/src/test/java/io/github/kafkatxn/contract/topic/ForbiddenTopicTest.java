@@ -1,13 +1,9 @@
 package io.github.kafkatxn.contract.topic;
 
-import static io.github.kafkatxn.contract.support.OnCluster.Kind.OWN;
+import static io.github.kafkatxn.contract.support.OnCluster.Kind.APACHE_KAFKA;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 
-import io.github.kafkatxn.apache.ApacheKafka;
-import io.github.kafkatxn.contract.support.ApacheKafkaTarget;
-import io.github.kafkatxn.contract.support.KafkaTarget;
 import io.github.kafkatxn.contract.support.OnCluster;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 
@@ -20,12 +16,6 @@ class ForbiddenTopicTest {
 
     @Nested
     @Tag("exhaustive")
-    @OnCluster(OWN)
-    class OnApacheKafkaVersion2 extends ForbiddenTopicContract {
-        @AutoClose
-        private final ApacheKafka kafka =
-                ApacheKafka.builder().user("alice", "alice-secret").quickStart().start();
-
-        final KafkaTarget target = new ApacheKafkaTarget(kafka, 2, "alice");
-    }
+    @OnCluster(value = APACHE_KAFKA, acls = true)
+    class OnApacheKafkaVersion2 extends ForbiddenTopicContract {}
 }

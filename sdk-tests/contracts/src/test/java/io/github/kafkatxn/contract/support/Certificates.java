@@ -1,4 +1,4 @@
-package io.github.kafkatxn.contract.environment;
+package io.github.kafkatxn.contract.support;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -13,17 +13,17 @@ import java.util.Map;
 import org.apache.kafka.common.utils.Utils;
 
 /** Self-signed certificates of a broker on localhost and of an application, with one trust store for both. */
-final class Certificates implements AutoCloseable {
-    private static final String PASSWORD = "store-secret";
+public final class Certificates implements AutoCloseable {
+    public static final String PASSWORD = "store-secret";
 
     private final Path folder;
 
-    Certificates() {
+    public Certificates() {
         try {
             folder = Files.createTempDirectory("certificates");
-            create("broker", "CN=localhost");
-            create("application", "CN=application");
-            create("renewed", "CN=application");
+            createKeyStore(file("broker"), "CN=localhost");
+            createKeyStore(file("application"), "CN=application");
+            createKeyStore(file("renewed"), "CN=application");
             trust("broker", "application");
         } catch (IOException | GeneralSecurityException | InterruptedException e) {
             throw new IllegalStateException("cannot create the certificates", e);
@@ -31,16 +31,16 @@ final class Certificates implements AutoCloseable {
     }
 
     /** {@return the properties of the broker, and of the test's own clients} */
-    Map<String, String> ofBroker() {
+    public Map<String, String> ofBroker() {
         return properties("broker");
     }
 
-    Map<String, String> ofApplication() {
+    public Map<String, String> ofApplication() {
         return properties("application");
     }
 
     /** Replaces the key store of the application. The trust store then has only its new certificate. */
-    void renewApplication() {
+    public void renewApplication() {
         try {
             Files.move(file("renewed"), file("application"), StandardCopyOption.ATOMIC_MOVE);
             trust("broker", "application");
@@ -67,12 +67,13 @@ final class Certificates implements AutoCloseable {
         return folder.resolve(name + ".p12");
     }
 
-    private void create(String name, String subject) throws IOException, InterruptedException {
+    /** Creates a key store with one self-signed certificate for localhost. It can also be the trust store. */
+    public static void createKeyStore(Path file, String subject) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
         command.addAll(List.of("-genkeypair", "-keyalg", "EC", "-alias", "key", "-dname", subject));
         command.addAll(List.of("-ext", "san=dns:localhost,ip:127.0.0.1"));
-        command.addAll(List.of("-keystore", file(name).toString(), "-storepass", PASSWORD));
+        command.addAll(List.of("-keystore", file.toString(), "-storepass", PASSWORD));
         Process keytool = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = Utils.utf8(keytool.getInputStream().readAllBytes());
         if (keytool.waitFor() != 0) {
