@@ -41,8 +41,9 @@ import org.jspecify.annotations.Nullable;
  *       timeout.
  *   <li>{@code request.timeout.ms}: half of {@code delivery.timeout.ms}, at most 15 s.
  *   <li>{@code max.block.ms}: 10 s, at most the call timeout. A send waits at most this long for metadata or memory.
- *       Offsets and share acknowledgements also wait at most this long for their response. An init, a commit or an
- *       abort is repeated after this time.
+ *   <li>{@code socket.connection.setup.timeout.ms}: half of {@code max.block.ms}, from 2 s to 10 s, so that a call can
+ *       also try the next address of a broker. It doubles after each failed attempt. Offsets and share acknowledgements
+ *       also wait at most this long for their response. An init, a commit or an abort is repeated after this time.
  *   <li>{@code sasl.login.connect.timeout.ms} and {@code sasl.login.read.timeout.ms}: 10 s, if
  *       {@code sasl.oauthbearer.token.endpoint.url} is set.
  * </ul>
@@ -65,6 +66,7 @@ public final class ProducerSettings {
     private final Duration transactionTimeout;
     private final @Nullable Duration givenCallTimeout;
     private final Duration callTimeout;
+    private final Duration maxBlock;
     private final Duration closeTimeout;
     private final RetryConfig retry;
     private final List<TransactionListener> listeners;
@@ -86,6 +88,7 @@ public final class ProducerSettings {
         this.properties = ConfigVariables.remember(
                 ProducerProperties.effective(resolved, transactionalId, callTimeout), given, lastValues);
         this.transactionTimeout = ProducerProperties.check(properties, callTimeout);
+        this.maxBlock = ProducerProperties.maxBlock(properties);
         this.closeTimeout = builder.closeTimeout;
         this.retry = builder.retry;
         this.listeners = List.copyOf(builder.listeners);
@@ -160,7 +163,7 @@ public final class ProducerSettings {
 
     /** {@return {@code max.block.ms}: how long one wait of a call may take} */
     Duration maxBlock() {
-        return ProducerProperties.maxBlock(properties);
+        return maxBlock;
     }
 
     /** {@return how long init, sendOffsetsToTransaction, commit and abort may take} */

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.internal.client;
 
+import io.github.kafkatxn.internal.config.BuilderClassLoader;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.locks.ReentrantLock;
@@ -21,6 +22,7 @@ public final class RenewingClient<T> {
     private final Supplier<T> factory;
     private final Function<T, Collection<? extends Metric>> metrics;
     private final BiConsumer<T, Duration> closer;
+    private final BuilderClassLoader classLoader = new BuilderClassLoader();
     private final ReentrantLock lock = new ReentrantLock();
 
     /** Only the thread that holds the lock uses it. */
@@ -91,7 +93,7 @@ public final class RenewingClient<T> {
 
     private T create() {
         requireOpen();
-        T created = factory.get();
+        T created = classLoader.call(factory::get);
         client = created;
         replacement.watch(metrics.apply(created));
         if (closed) {
