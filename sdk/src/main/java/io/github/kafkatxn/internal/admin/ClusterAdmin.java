@@ -4,9 +4,11 @@ import static io.github.kafkatxn.internal.admin.Requests.until;
 
 import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.config.Timeouts;
 import io.github.kafkatxn.internal.wire.Deadline;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,12 +33,15 @@ import org.apache.kafka.common.config.ConfigResource;
  * }</pre>
  */
 public final class ClusterAdmin implements AutoCloseable {
+    private static final Duration USUAL_DEADLINE = Duration.ofSeconds(10);
     private static final Duration FIRST_PAUSE = Duration.ofMillis(20);
     private static final Duration LONGEST_PAUSE = Duration.ofMillis(200);
 
     private final Requests requests;
 
-    private ClusterAdmin(Map<String, Object> properties, Predicate<Duration> endsEarly) {
+    private ClusterAdmin(Map<String, Object> given, Predicate<Duration> endsEarly) {
+        Map<String, Object> properties = new HashMap<>(given);
+        Timeouts.addConnectionTimeout(properties, USUAL_DEADLINE);
         this.requests = new Requests(
                 new AdminOwner(() -> Bootstrap.create(properties, () -> Admin.create(properties))), endsEarly);
     }

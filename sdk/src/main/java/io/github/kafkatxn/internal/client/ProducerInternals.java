@@ -28,6 +28,7 @@ public final class ProducerInternals {
     private final Field groupCoordinator;
     private final Field producerId;
     private final Field epoch;
+    private final Optional<ProducerMetadata> metadata;
 
     private ProducerInternals(Producer<?, ?> producer) throws ReflectiveOperationException {
         transactionManager = Objects.requireNonNull(
@@ -46,6 +47,7 @@ public final class ProducerInternals {
         transactionStarted.getBoolean(transactionManager);
         readIdentity();
         readVersion2();
+        metadata = ProducerMetadata.of(producer);
     }
 
     /**
@@ -94,6 +96,11 @@ public final class ProducerInternals {
         } catch (ReflectiveOperationException e) {
             throw changed(e);
         }
+    }
+
+    /** {@return the metadata of the producer, or empty if it cannot be read} */
+    public Optional<ProducerMetadata> metadata() {
+        return metadata;
     }
 
     /** {@return the broker to which the producer has last sent offsets} */
@@ -162,7 +169,8 @@ public final class ProducerInternals {
         if (WARNED.compareAndSet(false, true)) {
             LOG.warn(
                     "The internals of KafkaProducer differ from those in kafka-clients 4.4.0: {}. KafkaProducer therefore sends"
-                            + " the input offsets itself. It sends no topic ids, reports one error for all partitions,"
+                            + " the input offsets itself. It does not know which topic ids the consumer has read,"
+                            + " reports one error for all partitions,"
                             + " and can delay an abort after an input topic was deleted. To avoid this, use kafka-clients 4.4.0.",
                     why);
         }

@@ -57,6 +57,20 @@ public final class Timeouts {
         return Duration.ofMillis(Math.max(10_000, millis(producer, ProducerConfig.MAX_BLOCK_MS_CONFIG)));
     }
 
+    /**
+     * Leaves a call the time to try the next address of a broker, if the first one drops all packets. By default, a
+     * client waits 10 s for a connection, which is as long as many calls of this library. The client doubles the
+     * timeout after each failed attempt, so a slow login still succeeds.
+     *
+     * @param properties the properties of a client; a timeout of the application stays
+     * @param call the limit of its calls
+     */
+    public static void addConnectionTimeout(Map<String, Object> properties, Duration call) {
+        properties.putIfAbsent(
+                ProducerConfig.SOCKET_CONNECTION_SETUP_TIMEOUT_MS_CONFIG,
+                Math.max(2_000, Math.min(10_000, call.toMillis() / 2)));
+    }
+
     /** Sets timeouts for an OAuth token service. By default, the constructor of a client can wait for it forever. */
     public static void addLoginTimeouts(Map<String, Object> properties) {
         if (properties.containsKey(SaslConfigs.SASL_OAUTHBEARER_TOKEN_ENDPOINT_URL)) {

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.internal.topic;
 
 import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.config.Timeouts;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -29,6 +30,7 @@ public final class OffsetsByTopicId {
     /** @param member the properties of a member of the group */
     public OffsetsByTopicId(Map<String, Object> member) {
         properties = Bootstrap.connectionProperties(member);
+        Timeouts.addConnectionTimeout(properties, CALL_TIMEOUT);
         properties.remove(ConsumerConfig.CLIENT_ID_CONFIG);
         properties.put(
                 ConsumerConfig.GROUP_ID_CONFIG, Objects.requireNonNull(member.get(ConsumerConfig.GROUP_ID_CONFIG)));

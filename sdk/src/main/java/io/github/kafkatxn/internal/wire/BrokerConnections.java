@@ -2,12 +2,14 @@ package io.github.kafkatxn.internal.wire;
 
 import io.github.kafkatxn.internal.client.ClientCompatibility;
 import io.github.kafkatxn.internal.client.Closing;
+import io.github.kafkatxn.internal.client.ProducerMetadata;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +26,7 @@ import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
+import org.apache.kafka.common.requests.MetadataResponse;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
@@ -71,18 +74,29 @@ public final class BrokerConnections {
     }
 
     /**
-     * Creates the connections, but does not connect yet.
+     * Creates connections that start at {@code bootstrap.servers}, like a new client. Does not connect yet.
      *
      * @param config the return value of {@link #config}
      * @return the connections; the caller closes them
      */
     public static BrokerConnections open(AbstractConfig config) {
+        return open(config, Optional.empty());
+    }
+
+    /**
+     * Creates connections to the brokers that a running producer uses. Does not connect yet.
+     *
+     * @param config the return value of {@link #config}
+     * @param producer the metadata of the producer; if it is empty, the connections bootstrap themselves
+     * @return the connections; the caller closes them
+     */
+    public static BrokerConnections open(AbstractConfig config, Optional<ProducerMetadata> producer) {
         String clientId = config.getString(ProducerConfig.CLIENT_ID_CONFIG);
         // No call waits longer than max.block.ms. A longer attempt to connect would only delay other calls.
         int requestTimeout = (int) Math.min(
                 config.getInt(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG),
                 config.getLong(ProducerConfig.MAX_BLOCK_MS_CONFIG));
-        KnownBrokers brokers = new KnownBrokers(config);
+        KnownBrokers brokers = new KnownBrokers(config, producer);
         Metrics metrics = new Metrics();
         KafkaClient client = ClientCompatibility.newNetworkClient(config, clientId, metrics, requestTimeout, brokers);
         try {
@@ -121,15 +135,37 @@ public final class BrokerConnections {
      *     {@link org.apache.kafka.common.errors.DisconnectException}, or an error of the authentication or the versions
      */
     public ClientResponse send(@Nullable Node node, AbstractRequest.Builder<?> request, Deadline deadline) {
-        PendingRequest pending = new PendingRequest(node, request);
-        if (!loop.sendOnCallingThread(pending, deadline)) {
-            loop.submit(pending);
-        }
-        return uninterruptibly(() -> await(pending, deadline));
+        return send(node, request, deadline, () -> {});
     }
 
     /**
-     * Fetches the brokers and the cluster id, unless a recent response has contained them. Throws like {@link #send}.
+     * Sends a request that changes the state of a broker.
+     *
+     * @param onUnanswered runs before this method throws, if the request can still arrive
+     */
+    public ClientResponse send(
+            @Nullable Node node, AbstractRequest.Builder<?> request, Deadline deadline, Runnable onUnanswered) {
+        PendingRequest pending = new PendingRequest(node, request);
+        try {
+            if (!loop.sendOnCallingThread(pending, deadline)) {
+                loop.submit(pending);
+            }
+            ClientResponse response = uninterruptibly(() -> await(pending, deadline));
+            if (response.responseBody() instanceof MetadataResponse metadata) {
+                brokers.requireClusterOfProducer(metadata);
+            }
+            return response;
+        } catch (RuntimeException e) {
+            if (!pending.withdraw()) {
+                onUnanswered.run();
+            }
+            throw e;
+        }
+    }
+
+    /**
+     * Fetches the brokers and the cluster id, unless the producer or a recent response has provided them. Throws like
+     * {@link #send}.
      */
     public void discoverBrokers(Deadline deadline) {
         if (brokers.isOutdated()) {

@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.apache.kafka.clients.ClientResponse;
+import org.apache.kafka.clients.DefaultHostResolver;
 import org.apache.kafka.clients.KafkaClient;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
@@ -42,6 +43,7 @@ final class NetworkLoop implements Runnable {
     private final Queue<PendingRequest> submitted = new ConcurrentLinkedQueue<>();
     private final List<PendingRequest> unsent = new ArrayList<>();
     private final List<PendingRequest> inFlight = new ArrayList<>();
+    private final BrokerAddresses addresses = new BrokerAddresses(new DefaultHostResolver());
     private final KafkaClient client;
     private final KnownBrokers brokers;
     private final int requestTimeoutMillis;
@@ -214,6 +216,7 @@ final class NetworkLoop implements Runnable {
             unsent.add(next);
         }
         closeTimedOutConnections();
+        followCluster();
         long now = Time.SYSTEM.milliseconds();
         unsent.removeIf(request -> request.isDone() || trySend(request, now));
         poll(unsent.isEmpty() ? Long.MAX_VALUE : BACKOFF_CHECK_MILLIS);
@@ -234,7 +237,13 @@ final class NetworkLoop implements Runnable {
             // The client closes its connections in its next poll. That must not fail the next request.
             client.poll(0, Time.SYSTEM.milliseconds());
         }
+        followCluster();
         inFlight.removeIf(PendingRequest::isCompletedByClient);
+    }
+
+    private void followCluster() {
+        brokers.followProducer();
+        brokers.closeOutdatedConnections(client::disconnect);
     }
 
     private void closeTimedOutConnections() {
@@ -257,9 +266,11 @@ final class NetworkLoop implements Runnable {
             request.setDestination(node.idString());
             if (client.connectionDelay(node, now) == 0) {
                 // ready() now connects. This can fail at once, for example if the DNS does not know the host name.
-                request.markConnecting();
+                request.countConnectionAttempt();
+                brokers.connecting(node);
             }
             if (client.ready(node, now)) {
+                brokers.connected(node);
                 send(request, node, now);
                 return true;
             }
@@ -273,27 +284,38 @@ final class NetworkLoop implements Runnable {
 
     private @Nullable Node target(PendingRequest request, long now) {
         if (request.node != null) {
-            brokers.add(request.node);
             return request.node;
         }
         brokers.resolveBootstrapServers();
+        if (brokers.fetchNodes().isEmpty()) {
+            return null; // The producer bootstraps.
+        }
         Node node = client.leastLoadedNode(now).node();
         if (node == null) {
             brokers.fetchNodes().forEach(unreachable -> failIfAuthenticationFailed(request, unreachable));
+        } else if (request.isConnectionSlow() && !client.isReady(node, now)) {
+            // A frozen broker accepts the connection, and the client would wait for it until the deadline.
+            return brokers.fetchNodes().stream()
+                    .filter(other -> client.connectionDelay(other, now) == 0 && !brokers.isUnreachable(other))
+                    .findFirst()
+                    .orElse(node);
         }
         return node;
     }
 
     /**
-     * Fails a request if the client could not connect for it. An older failure does not count, because the client
-     * connects again after the back-off.
+     * Fails a request if the client could not connect for it to any address of its broker. An older failure does not
+     * count, because the client connects again after the back-off.
      */
     private void failIfUnreachable(PendingRequest request, Node node) {
         if (!client.connectionFailed(node)) {
-            request.markConnecting();
+            if (request.connectionAttempts() == 0) {
+                request.countConnectionAttempt(); // An earlier request has begun this attempt.
+            }
         } else {
             failIfAuthenticationFailed(request, node);
-            if (request.node != null && request.wasConnecting()) {
+            int attempts = request.connectionAttempts();
+            if (request.node != null && attempts > 0 && attempts >= addresses.count(node)) {
                 request.fail(new DisconnectException("node " + node + " cannot be reached"));
             }
         }
@@ -307,6 +329,9 @@ final class NetworkLoop implements Runnable {
     }
 
     private void send(PendingRequest request, Node node, long now) {
+        if (!request.beginSending()) {
+            return;
+        }
         client.send(
                 client.newClientRequest(node.idString(), request.builder, now, true, requestTimeoutMillis, request),
                 now);

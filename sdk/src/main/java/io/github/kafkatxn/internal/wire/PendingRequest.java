@@ -1,8 +1,10 @@
 package io.github.kafkatxn.internal.wire;
 
+import java.time.Duration;
 import java.util.Collections;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.ClientResponse;
 import org.apache.kafka.clients.RequestCompletionHandler;
 import org.apache.kafka.common.Node;
@@ -22,6 +24,8 @@ final class PendingRequest implements RequestCompletionHandler {
             Errors.UNKNOWN_TOPIC_ID,
             Errors.UNKNOWN_TOPIC_OR_PARTITION);
 
+    private static final Duration SLOW_CONNECTION = Duration.ofSeconds(1);
+
     /** The broker for this request, or null for any broker. */
     final @Nullable Node node;
 
@@ -31,7 +35,11 @@ final class PendingRequest implements RequestCompletionHandler {
     /** The broker that the client connects or sends to. Only the thread that runs the network client uses it. */
     private String destination = "";
 
-    private boolean connecting;
+    /** Either the network client or the caller takes the request, never both. */
+    private final AtomicBoolean taken = new AtomicBoolean();
+
+    private int connectionAttempts;
+    private Deadline slowConnection = Deadline.in(SLOW_CONNECTION);
     private boolean completedByClient;
     private boolean wrongBroker;
 
@@ -41,12 +49,28 @@ final class PendingRequest implements RequestCompletionHandler {
     }
 
     /** The client opens a connection for this request. */
-    void markConnecting() {
-        connecting = true;
+    void countConnectionAttempt() {
+        connectionAttempts++;
+        slowConnection = Deadline.in(SLOW_CONNECTION);
     }
 
-    boolean wasConnecting() {
-        return connecting;
+    int connectionAttempts() {
+        return connectionAttempts;
+    }
+
+    /** {@return whether the last attempt to connect takes so long that another broker may be faster} */
+    boolean isConnectionSlow() {
+        return slowConnection.hasPassed();
+    }
+
+    /** {@return whether the request may be handed to a connection} False if the caller has withdrawn it. */
+    boolean beginSending() {
+        return taken.compareAndSet(false, true);
+    }
+
+    /** {@return true if no connection has received the request, and none will} Call this only once. */
+    boolean withdraw() {
+        return taken.compareAndSet(false, true);
     }
 
     void setDestination(String node) {

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.producer.internal;
 
+import io.github.kafkatxn.internal.client.ProducerMetadata;
 import io.github.kafkatxn.internal.client.RenewingClient;
 import io.github.kafkatxn.internal.config.ConfigVariables;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
@@ -10,6 +11,7 @@ import io.github.kafkatxn.internal.wire.RetryLoop;
 import io.github.kafkatxn.internal.wire.TransactionalIdentity;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -32,9 +34,12 @@ public final class TransactionalOffsets {
     private final RetryLoop retries;
 
     private TransactionalOffsets(
-            Map<String, Object> producerProperties, Duration maxIdle, IdleCache<String, Uuid> topicIds) {
+            Map<String, Object> producerProperties,
+            Optional<ProducerMetadata> cluster,
+            Duration maxIdle,
+            IdleCache<String, Uuid> topicIds) {
         AbstractConfig config = BrokerConnections.config(producerProperties);
-        this.connections = BrokerConnections.open(config);
+        this.connections = BrokerConnections.open(config, cluster);
         this.coordinators = new GroupCoordinators(connections, maxIdle);
         this.topics = new TopicIds(connections, topicIds);
         this.metadata = new OffsetMetadataCheck(connections, coordinators);
@@ -47,14 +52,16 @@ public final class TransactionalOffsets {
      *
      * @param transactionalId the id of the producer, for messages
      * @param producerProperties the properties of its {@code KafkaProducer}
+     * @param cluster the metadata of that client, if it is readable
      */
     public static RenewingClient<TransactionalOffsets> of(
-            String transactionalId, Map<String, Object> producerProperties) {
+            String transactionalId, Map<String, Object> producerProperties, Optional<ProducerMetadata> cluster) {
         Duration maxIdle = maxIdle(producerProperties);
         IdleCache<String, Uuid> topicIds = new IdleCache<>(maxIdle);
         return new RenewingClient<>(
                 "the connection for the offsets of the producer " + transactionalId,
-                () -> new TransactionalOffsets(ConfigVariables.forClient(producerProperties), maxIdle, topicIds),
+                () -> new TransactionalOffsets(
+                        ConfigVariables.forClient(producerProperties), cluster, maxIdle, topicIds),
                 offsets -> offsets.connections.metrics(),
                 (offsets, timeout) -> offsets.connections.close(Deadline.in(timeout)));
     }

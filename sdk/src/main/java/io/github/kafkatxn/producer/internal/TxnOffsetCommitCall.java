@@ -152,13 +152,7 @@ final class TxnOffsetCommitCall {
 
     private @Nullable RetriableException send(Node coordinator, Map<TopicPartition, OffsetAndMetadata> part) {
         TxnOffsetCommit request = TxnOffsetCommit.of(producer, group, part, ids);
-        ClientResponse response;
-        try {
-            response = connections.send(coordinator, request, deadline);
-        } catch (RuntimeException e) {
-            listener.onUnanswered();
-            throw e;
-        }
+        ClientResponse response = connections.send(coordinator, request, deadline, listener::onUnanswered);
         OffsetsRoute taken = route(request, response);
         Map<TopicPartition, ApiException> refused = new HashMap<>();
         request.read(response).forEach((partition, error) -> {

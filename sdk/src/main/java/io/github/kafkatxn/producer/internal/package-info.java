@@ -1,6 +1,6 @@
 /**
- * Commits offsets in a transaction by topic id (KIP-1319), which {@code KafkaProducer} does not support. Not part of
- * the public API.
+ * Commits offsets in a transaction with the topic ids that the consumer has read (KIP-1319). {@code KafkaProducer} 4.4
+ * takes the ids from its own metadata, and older versions send topic names. Not part of the public API.
  */
 @NullMarked
 package io.github.kafkatxn.producer.internal;

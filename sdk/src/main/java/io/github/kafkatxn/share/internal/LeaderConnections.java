@@ -2,6 +2,7 @@ package io.github.kafkatxn.share.internal;
 
 import io.github.kafkatxn.internal.client.ClientCompatibility;
 import io.github.kafkatxn.internal.client.Closing;
+import io.github.kafkatxn.internal.wire.BrokerAddresses;
 import io.github.kafkatxn.internal.wire.Deadline;
 import java.io.IOException;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.DefaultHostResolver;
@@ -43,8 +45,14 @@ final class LeaderConnections {
     private final Selector selector;
     private final String clientId;
     private final Duration requestTimeout;
+    private final long firstSetupMillis;
+    private final long maxSetupMillis;
     private final int sendBuffer;
     private final int receiveBuffer;
+
+    /** How long a connection and its login may take. As in Kafka's clients, this time doubles after it has expired. */
+    private long setupMillis;
+
     private int correlationId;
     private boolean interrupted;
     private boolean closed;
@@ -53,6 +61,9 @@ final class LeaderConnections {
     LeaderConnections(AbstractConfig config) {
         this.clientId = config.getString(CommonClientConfigs.CLIENT_ID_CONFIG);
         this.requestTimeout = Duration.ofMillis(config.getInt(CommonClientConfigs.REQUEST_TIMEOUT_MS_CONFIG));
+        this.firstSetupMillis = config.getLong(CommonClientConfigs.SOCKET_CONNECTION_SETUP_TIMEOUT_MS_CONFIG);
+        this.maxSetupMillis = config.getLong(CommonClientConfigs.SOCKET_CONNECTION_SETUP_TIMEOUT_MAX_MS_CONFIG);
+        this.setupMillis = firstSetupMillis;
         this.sendBuffer = config.getInt(CommonClientConfigs.SEND_BUFFER_CONFIG);
         this.receiveBuffer = config.getInt(CommonClientConfigs.RECEIVE_BUFFER_CONFIG);
         this.selector = ClientCompatibility.newSelector(config, clientId, metrics);
@@ -73,6 +84,10 @@ final class LeaderConnections {
             } while (!selector.disconnected().isEmpty());
             Map<Node, LeaderConnection> connections = new HashMap<>();
             nodes.forEach(node -> connections.put(node, connectionTo(node)));
+            long limit = Math.min(setupMillis, Math.min(maxSetupMillis, requestTimeout.toMillis()));
+            boolean inTime = awaitWhile(
+                    LeaderConnection::isConnecting, connections.values(), deadline.within(Duration.ofMillis(limit)));
+            setupMillis = inTime ? firstSetupMillis : 2 * limit;
             awaitResponses(connections.values(), deadline);
             return connections;
         });
@@ -164,19 +179,25 @@ final class LeaderConnections {
     }
 
     private void awaitResponses(Collection<LeaderConnection> connections, Deadline deadline) {
-        Deadline responseDeadline = deadline.within(requestTimeout);
-        while (connections.stream().anyMatch(LeaderConnection::isWaiting)) {
-            if (responseDeadline.hasPassed()) {
+        awaitWhile(LeaderConnection::isWaiting, connections, deadline.within(requestTimeout));
+    }
+
+    /** {@return false if some connections still waited at the deadline} It drops those. */
+    private boolean awaitWhile(
+            Predicate<LeaderConnection> waits, Collection<LeaderConnection> connections, Deadline deadline) {
+        while (connections.stream().anyMatch(waits)) {
+            if (deadline.hasPassed()) {
                 connections.stream()
-                        .filter(LeaderConnection::isWaiting)
+                        .filter(waits)
                         .forEach(late -> drop(
                                 late,
                                 new DisconnectException("node " + late.node + " has not answered within "
-                                        + responseDeadline.limit().toMillis() + " ms")));
-            } else {
-                pollSelector(responseDeadline.remaining());
+                                        + deadline.limit().toMillis() + " ms")));
+                return false;
             }
+            pollSelector(deadline.remaining());
         }
+        return true;
     }
 
     private void pollSelector(Duration timeout) {

@@ -2,6 +2,7 @@ package io.github.kafkatxn.share.internal;
 
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.client.ProducerInternals.Identity;
+import io.github.kafkatxn.internal.client.ProducerMetadata;
 import io.github.kafkatxn.internal.client.RenewingClient;
 import io.github.kafkatxn.internal.config.ConfigVariables;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
@@ -45,9 +46,9 @@ public final class ShareAcknowledgementsSender {
     record Connections(
             BrokerConnections anyBroker, LeaderConnections toLeaders, ShareLeaders leaders, RetryLoop retries) {
 
-        static Connections open(Map<String, Object> producerProperties) {
+        static Connections open(Map<String, Object> producerProperties, Optional<ProducerMetadata> cluster) {
             AbstractConfig config = BrokerConnections.config(producerProperties);
-            BrokerConnections anyBroker = BrokerConnections.open(config);
+            BrokerConnections anyBroker = BrokerConnections.open(config, cluster);
             try {
                 Duration maxIdle = Duration.ofMillis(config.getLong(ProducerConfig.METADATA_MAX_IDLE_CONFIG));
                 return new Connections(
@@ -94,7 +95,8 @@ public final class ShareAcknowledgementsSender {
         this.onRetry = onRetry;
         this.connections = new RenewingClient<>(
                 "the connection for the acknowledgements of the producer " + transactionalId,
-                () -> Connections.open(ConfigVariables.forClient(producerProperties)),
+                () -> Connections.open(
+                        ConfigVariables.forClient(producerProperties), producer.flatMap(ProducerInternals::metadata)),
                 Connections::metrics,
                 Connections::close);
     }

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.KafkaClient;
@@ -49,7 +50,19 @@ class NetworkLoopTest {
         loop(new IllegalStateException("test error"), true).sendOnCallingThread(request, Deadline.in(Duration.ZERO));
 
         assertThat(request.isDone()).isTrue();
+        assertThat(request.withdraw()).as("withdrawn after it was sent").isFalse();
         assertThat(disconnected).containsExactly("0");
+    }
+
+    /** The caller concludes that no request can arrive late. */
+    @Test
+    void aWithdrawnRequestIsNeverSent() {
+        PendingRequest request = request();
+        assertThat(request.withdraw()).isTrue();
+
+        loop(new IllegalStateException("test error"), true).sendOnCallingThread(request, Deadline.in(Duration.ZERO));
+
+        assertThat(disconnected).as("connections with a request").isEmpty();
     }
 
     /** If the interrupt flag stayed set, the thread would run without waiting. */
@@ -127,7 +140,8 @@ class NetworkLoopTest {
         return new NetworkLoop(
                 client(pollError, connected),
                 new KnownBrokers(
-                        BrokerConnections.config(Map.of("bootstrap.servers", "localhost:1", "transactional.id", "id"))),
+                        BrokerConnections.config(Map.of("bootstrap.servers", "localhost:1", "transactional.id", "id")),
+                        Optional.empty()),
                 1_000,
                 true);
     }

@@ -1,4 +1,4 @@
-package io.github.kafkatxn.share.internal;
+package io.github.kafkatxn.internal.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
