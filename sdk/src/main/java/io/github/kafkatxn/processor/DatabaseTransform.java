@@ -1,9 +1,11 @@
 package io.github.kafkatxn.processor;
 
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
@@ -37,6 +39,33 @@ public interface DatabaseTransform<K, V> {
      */
     default Set<String> groupsWithPositions(String topic) {
         return Set.of();
+    }
+
+    /**
+     * Finds the other ids under which a group has applied records of a topic. The processor uses them to detect a move
+     * to a mirrored cluster. The default is empty, which disables that check.
+     *
+     * @param group the consumer group
+     * @param topic the name of a topic that the group reads
+     * @param id the current id of the topic
+     * @return each other id, with the number of database transactions whose outputs are still stored for it. Empty if
+     *     the group has ever applied a record under the current id, also after {@link #resetCommand}, or if an operator
+     *     has run {@link #acceptMoveCommand}
+     */
+    default Map<String, Long> formerTopicIds(String group, String topic, Uuid id) {
+        return Map.of();
+    }
+
+    /**
+     * {@return a command after which {@link #formerTopicIds} is empty} It must delete nothing. An error message shows
+     * it to the operator. Override both methods, or neither.
+     *
+     * @param group the consumer group
+     * @param topic the name of a topic that the group reads
+     * @param id the current id of the topic
+     */
+    default String acceptMoveCommand(String group, String topic, Uuid id) {
+        throw new UnsupportedOperationException(getClass().getName() + " must override acceptMoveCommand");
     }
 
     /**

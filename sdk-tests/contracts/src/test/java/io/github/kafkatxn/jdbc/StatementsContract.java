@@ -93,12 +93,34 @@ abstract class StatementsContract {
                 .toString();
 
         assertChange(sql -> sql.update(advice.split("`", -1)[1]), "position 10, lock 0", "outputs 10");
-        assertChange(sql -> {
-            for (String statement : OWN.resetCommand(sql.tablePrefix()).split(";", 0)) {
-                sql.update(statement);
-            }
-            return true;
-        });
+        assertChange(
+                sql -> {
+                    for (String statement : OWN.resetCommand(sql.tablePrefix()).split(";", 0)) {
+                        sql.update(statement);
+                    }
+                    return true;
+                },
+                "position -2, lock 0");
+    }
+
+    @Test
+    void aTopicHasFormerIdsUntilItsOwnGroupUsesOrAcceptsTheCurrentOne() throws SQLException {
+        storeNeighbours();
+        store(new PartitionRows("audit", "id-4", 1, "orders"), 5);
+        store(new PartitionRows("shipping", "id-5", 1, "orders"), 5);
+        store(new PartitionRows("billing", "id-4", 1, "orders"));
+        store(new PartitionRows("billing", "id-6", 1, "orders"));
+        shop.execute(new TopicRows("shipping's", "id-4", "orders").acceptCommand(shop.database.tablePrefix));
+        TopicRows moved = new TopicRows("billing", "id-4", "orders");
+
+        assertThat(run(moved::formerIds)).isEqualTo(Map.of("id-1", 3L, "id-2", 6L));
+        assertThat(run(new TopicRows("billing", "id-2", "orders")::formerIds)).isEmpty();
+
+        List<String> expected = rows();
+        expected.add("billing id-4 -1: position -2, lock 0");
+        shop.execute(moved.acceptCommand(shop.database.tablePrefix));
+        assertThat(rows()).containsExactlyInAnyOrderElementsOf(expected);
+        assertThat(run(moved::formerIds)).isEmpty();
     }
 
     @Test

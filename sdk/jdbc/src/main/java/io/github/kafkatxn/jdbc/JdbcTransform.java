@@ -9,11 +9,13 @@ import io.github.kafkatxn.processor.RecordTransform;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
@@ -182,13 +184,27 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
     @Override
     public Set<String> groupsWithPositions(String topic) {
         String query = "SELECT DISTINCT group_id FROM #positions WHERE topic_name = ? AND next_offset >= 0";
+        return readPositions(topic, sql -> Set.copyOf(sql.query(query, row -> row.getString(1), topic)));
+    }
+
+    @Override
+    public Map<String, Long> formerTopicIds(String group, String topic, Uuid id) {
+        return readPositions(topic, new TopicRows(group, id.toString(), topic)::formerIds);
+    }
+
+    private <T> T readPositions(String topic, Sql.SqlFunction<Sql, T> queries) {
         try (JdbcTransaction transaction = connect()) {
             Sql sql = new Sql(transaction.connection(), database.tablePrefix);
             sql.usePrimary("#positions", "lock_id");
-            return Set.copyOf(sql.query(query, row -> row.getString(1), topic));
+            return queries.apply(sql);
         } catch (SQLException e) {
             throw database.failure("read the positions of the topic " + topic, e);
         }
+    }
+
+    @Override
+    public String acceptMoveCommand(String group, String topic, Uuid id) {
+        return new TopicRows(group, id.toString(), topic).acceptCommand(database.tablePrefix);
     }
 
     @Override

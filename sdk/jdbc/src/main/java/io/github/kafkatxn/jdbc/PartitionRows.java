@@ -35,7 +35,7 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
     }
 
     /**
-     * Locks the position and returns it. It is -1 before the first record, and empty if the row does not exist.
+     * Locks the position and returns it. It is negative before the first record, and empty if the row does not exist.
      *
      * <p>{@link #store} sets the lock id back to 0 in the same transaction. So a committed lock id shows that a
      * transform has committed changes without their position.
@@ -82,7 +82,7 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
                 topic);
         if (!ids.isEmpty()) {
             LOG.warn(
-                    "The table {}outputs contains outputs of {}-{} from before the topic was deleted (topic ids {}). The group {}"
+                    "The table {}outputs contains outputs of {}-{} from before the topic was deleted or moved (topic ids {}). The group {}"
                             + " does not send them. Check whether Kafka has them, then delete the rows",
                     sql.tablePrefix(),
                     topic,
@@ -132,9 +132,10 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
                 "DELETE FROM #outputs" + WHERE + " AND next_offset <= ?", group, topicId, partition, position);
     }
 
+    /** Keeps the row of the position. Without any row, a recreated or accepted topic would look moved. */
     String resetCommand(String tablePrefix) {
-        return "DELETE FROM " + tablePrefix + "outputs" + literalWhere() + " DELETE FROM " + tablePrefix + "positions"
-                + literalWhere();
+        return "DELETE FROM " + tablePrefix + "outputs" + literalWhere() + " UPDATE " + tablePrefix
+                + "positions SET next_offset = " + TopicRows.ACCEPTED + ", lock_id = 0" + literalWhere();
     }
 
     private String literalWhere() {

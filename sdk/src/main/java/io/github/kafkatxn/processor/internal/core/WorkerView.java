@@ -3,8 +3,10 @@ package io.github.kafkatxn.processor.internal.core;
 import io.github.kafkatxn.processor.internal.core.failure.Consequence;
 import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The core as the workers see it. Each task ends with one call of a method that takes it. */
@@ -125,6 +127,14 @@ public final class WorkerView extends CoreView {
         if (core.isExhausted() || (core.turns.waitsForRecords() && task.first.queue.isNextToSend(task.first))) {
             core.changes++;
         }
+    }
+
+    /** {@return how many records polls have returned, for each partition of a topic with uncommitted records} */
+    public Map<PartitionQueue, Long> received(String topic) {
+        return core.partitions.stream()
+                .filter(queue -> queue.size() > 0 && queue.partition.topic().equals(topic))
+                .collect(Collectors.toMap(
+                        queue -> queue, queue -> queue.progress().received()));
     }
 
     /** {@return the number of records that wait for their next attempt} */

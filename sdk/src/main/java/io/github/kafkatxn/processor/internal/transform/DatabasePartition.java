@@ -1,22 +1,18 @@
 package io.github.kafkatxn.processor.internal.transform;
 
-import io.github.kafkatxn.internal.config.Timeouts;
 import io.github.kafkatxn.internal.stored.StoredOutputs;
 import io.github.kafkatxn.internal.topic.RecordSearch;
 import io.github.kafkatxn.processor.DatabaseTransform;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
-import io.github.kafkatxn.processor.internal.cluster.BrokerWait;
-import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
-import io.github.kafkatxn.processor.internal.shell.MovedRecord;
-import io.github.kafkatxn.processor.internal.shell.RetryRecords;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -24,7 +20,6 @@ import java.util.concurrent.CancellationException;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicIdPartition;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
@@ -36,16 +31,13 @@ final class DatabasePartition {
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
 
     final TopicIdPartition id;
+    final DatabaseTopic topic;
     private final LaneContext lane;
     private final SharedCore.ForWorkers shared;
     private final AdminQueries cluster;
-    private final RecreatedTopicDetector detector;
     private final String group;
     private final PartitionQueue queue;
     private final DatabaseTransform<?, ?> database;
-
-    /** How many records the queue had received when a broker last confirmed the topic id. */
-    private long checkedRecords;
 
     /** The offset after the last record that has received its outputs, or -1. */
     private volatile long next = -1;
@@ -68,21 +60,17 @@ final class DatabasePartition {
             LaneContext lane,
             SharedCore.ForWorkers shared,
             AdminQueries cluster,
-            RecreatedTopicDetector detector,
+            DatabaseTopic topic,
             PartitionQueue queue) {
-        Uuid topicId = queue.topicId;
-        if (topicId == null) {
-            throw new OutageException("No broker has described the topic of " + queue + " yet");
-        }
         this.lane = lane;
         this.shared = shared;
         this.cluster = cluster;
-        this.detector = detector;
+        this.topic = topic;
         this.group = lane.settings.groupId;
         this.queue = queue;
         this.database = Objects.requireNonNull(
                 lane.settings.inputs.route(queue.partition.topic()).databaseTransform());
-        this.id = new TopicIdPartition(topicId, queue.partition);
+        this.id = new TopicIdPartition(topic.id, queue.partition);
     }
 
     /** Counts that the application has rejected a record on a broken connection. Returns how often in a row. */
@@ -90,23 +78,6 @@ final class DatabasePartition {
         rejections = record.number() == rejectedNumber ? rejections + 1 : 1;
         rejectedNumber = record.number();
         return rejections;
-    }
-
-    /**
-     * Checks that the topic still has its id. A consumer silently continues in a new topic with the same name. The
-     * database would apply those records twice: first with the old id, then with the new one.
-     */
-    void requireSameTopic(BufferedRecord record) {
-        if (record.number() < checkedRecords) {
-            return;
-        }
-        long received = shared.progress(queue).received();
-        if (!Optional.of(id.topicId())
-                .equals(cluster.topicIds(Set.of(id.topic()), TIMEOUT).get(id.topic()))) {
-            detector.suspect(id.topic());
-            throw new OutageException("The topic " + id.topic() + " was deleted, or no broker describes it");
-        }
-        checkedRecords = received;
     }
 
     /** {@return the first offset whose outputs are neither committed nor in the memory of this lane} */
@@ -159,24 +130,14 @@ final class DatabasePartition {
 
     /**
      * Searches Kafka for records between the position in the database and this record. That can take long, so the
-     * caller must not have an open database transaction. Returns without a result if the lane gives up the partition.
+     * caller must not have an open database transaction.
+     *
+     * @throws CancellationException if the lane is giving up the partition
      */
-    void search(BrokerWait worker, long position, BufferedRecord record) {
+    void search(InputSearch search, long position, BufferedRecord record) {
         long offset = record.input.offset();
-        try {
-            boolean found = worker.awaitBroker(() -> RecordSearch.contains(
-                    lane.settings.consumerProperties,
-                    queue.partition,
-                    position,
-                    offset,
-                    Timeouts.forQueries(lane.settings.producer.properties()),
-                    () -> shared.isLeaving(queue),
-                    other -> !RetryRecords.isOfFormerGroup(lane.settings, other)
-                            && !MovedRecord.isSkipped(lane.settings, other)));
-            searched = new SearchedRange(position, offset, found);
-        } catch (CancellationException e) {
-            // The next owner of the partition repeats the search.
-        }
+        var range = Map.of(queue.partition, new RecordSearch.Range(position, offset));
+        searched = new SearchedRange(position, offset, search.finds(range, () -> shared.isLeaving(queue)));
     }
 
     /**
@@ -193,7 +154,9 @@ final class DatabasePartition {
                     transaction,
                     position,
                     offset,
-                    "The offsets of the group were reset, or the database has lost commits" + interceptor,
+                    "The offsets of the group were reset, or the database has lost commits. If the group has returned from"
+                            + " another cluster, the database may have applied the records in between already"
+                            + interceptor,
                     "apply the records in between and send their outputs, even if Kafka already has them",
                     "skip them");
         }

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.transform;
 
 import io.github.kafkatxn.processor.DatabaseTransform;
+import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
@@ -19,7 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,6 +36,7 @@ public final class DatabasePartitions {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final int TABLE_CHECK_SECONDS = 5;
     private final Map<PartitionQueue, DatabasePartition> partitions = new ConcurrentHashMap<>();
+    private final Map<String, DatabaseTopic> topics = new ConcurrentHashMap<>();
     private final CountDownLatch closed = new CountDownLatch(1);
     private volatile @Nullable Thread cleaner;
 
@@ -85,7 +89,26 @@ public final class DatabasePartitions {
             cleaner = LaneContext.daemon("kafka-txn-cleaner " + lane, this::cleanUntilClosed);
         }
         return partitions.computeIfAbsent(
-                queue, absent -> new DatabasePartition(lane, shared, cluster, detector, queue));
+                queue, absent -> new DatabasePartition(lane, shared, cluster, topicOf(queue), queue));
+    }
+
+    private DatabaseTopic topicOf(PartitionQueue queue) {
+        Uuid id = queue.topicId;
+        if (id == null) {
+            throw new OutageException("No broker has described the topic of " + queue + " yet");
+        }
+        return topics.compute(
+                queue.partition.topic(),
+                (name, known) -> known != null && known.id.equals(id)
+                        ? known
+                        : new DatabaseTopic(lane, shared, cluster, detector, name, id));
+    }
+
+    private synchronized void forgetUnusedTopics() {
+        topics.values()
+                .retainAll(partitions.values().stream()
+                        .map(partition -> partition.topic)
+                        .collect(Collectors.toSet()));
     }
 
     private void cleanUntilClosed() {
@@ -103,6 +126,8 @@ public final class DatabasePartitions {
     private void clean() {
         List<DatabasePartition> all = List.copyOf(partitions.values());
         partitions.keySet().removeIf(shared::isLost);
+        forgetUnusedTopics();
+        topics.values().forEach(DatabaseTopic::forgetLostPartitions);
         Set<String> failed = new HashSet<>();
         for (DatabasePartition partition : all) {
             // Each topic can have its own database. After a failure, skip the other partitions of that topic, because

@@ -1,0 +1,182 @@
+package io.github.kafkatxn.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.CapturedLog;
+import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.ProcessorBuilder;
+import io.github.kafkatxn.processor.Topic;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The database has positions of the orders under the topic id "old". */
+@WithKafka
+@Tag("exhaustive")
+@SuppressWarnings("NullAway.Init")
+class MovedTopicTest {
+    private static final String FINDING = "applied its records only under";
+
+    private Shop shop;
+
+    @BeforeEach
+    void openShop(ReferenceCluster kafka) throws Exception {
+        shop = new Shop(kafka.bootstrapServers(), "jdbc:h2:mem:moved;DB_CLOSE_DELAY=-1");
+        storePosition(shop.orders, "old", 7);
+    }
+
+    @AfterEach
+    void closeShop() {
+        shop.close();
+    }
+
+    /** Only the partition 1 has a record to apply, and only the partition 0 shows the move. */
+    @ParameterizedTest
+    @ValueSource(strings = {"earliest", "none"})
+    void translatedOffsetsStopEachStartUntilTheOperatorAcceptsTheMove(String reset) throws Exception {
+        shop.execute("INSERT INTO #outputs VALUES ('" + shop.name + "', 'old', 0, 7, X'00')");
+        storePosition(shop.orders, currentId(), -1);
+        shop.order("a");
+        shop.order(1, List.of("b"));
+        shop.resetOffset(1);
+        setOffset(shop.orders, 1, 0);
+
+        String message = refusal(processor(reset));
+        assertThat(message).contains("another cluster", "under old.", "outputs from that time: 1.", "no cluster");
+        assertThat(refusal(processor(reset).lanes(2))).contains("another cluster");
+
+        runStatements(message);
+        shop.start(processor(reset));
+        shop.assertPaid("b");
+        assertThat(shop.query("SELECT next_offset FROM #outputs WHERE topic_id = 'old'"))
+                .containsExactly("7");
+    }
+
+    @Test
+    void oneStopAlsoNamesAMovedTopicThatIsIdle(ReferenceCluster kafka) throws Exception {
+        Topic<String, String> refunds = shop.topic("refunds");
+        shop.create(refunds, 1, Map.of());
+        storePosition(refunds, "old-refunds", 1);
+        kafka.produce(refunds.name(), null, "refunded");
+        setOffset(refunds, 0, 1);
+        shop.order("a", "b");
+        shop.resetOffset(1);
+        JdbcTransform<String, String> refund = JdbcTransform.of(shop.database, shop::pay);
+
+        runStatements(refusal(processor("earliest").on(refunds, refund)));
+
+        shop.start(processor("earliest").on(refunds, refund));
+        shop.assertPaid("b");
+        kafka.produce(refunds.name(), null, "c");
+        shop.assertPaid("b", "c");
+    }
+
+    @Test
+    void aRecreatedTopicCausesOnlyAWarningAndDoesNotLookMovedAfterAReset(ReferenceCluster kafka) throws Exception {
+        kafka.produceAborted(shop.orders.name(), null, new byte[1], Map.of());
+        shop.resetOffset(2);
+        shop.order("a");
+        try (CapturedLog log = new CapturedLog()) {
+            Processor first = shop.start(shop::pay);
+            shop.assertPaid("a");
+            first.close();
+            assertThat(log.lines(FINDING)).singleElement().asString().contains("WARN", "records are applied again");
+        }
+
+        shop.order("skipped", "b");
+        shop.resetOffset(5);
+        String gap = refusal(processor("earliest"));
+        assertThat(gap).contains("returned from another cluster");
+        runStatements(gap);
+        shop.start(shop::pay);
+        shop.assertPaid("a", "b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"latest", "by_duration:PT1H"})
+    void offsetsThatTheLaneMayHaveChosenCauseAWarning(String reset) throws Exception {
+        shop.order("a", "b");
+        shop.resetOffset(1);
+        try (CapturedLog log = new CapturedLog()) {
+            shop.start(processor(reset));
+            shop.assertPaid("b");
+            assertThat(log.lines(FINDING)).singleElement().asString().contains("WARN", "again or skipped");
+        }
+    }
+
+    @Test
+    void aRecordThatAnotherMemberAppliesDuringTheCheckIsNoMove() throws Exception {
+        shop.order("a");
+        shop.resetOffset(1);
+        shop.order(1, List.of("b"));
+        AtomicBoolean applied = new AtomicBoolean();
+        DataSource overtaken = ObservedDataSource.of(shop.pool, step -> {
+            if (step.equals("after rollback") && isInMoveCheck() && !applied.getAndSet(true)) {
+                storePosition(shop.orders, currentId(), 1);
+            }
+        });
+
+        Processor processor = shop.start(shop.processor(shop.database(overtaken), shop::pay));
+
+        Shop.await(() -> processor.stopReason().isPresent() || !shop.applied().isEmpty());
+        assertThat(processor.stopReason()).isEmpty();
+        assertThat(applied).isTrue();
+    }
+
+    private static boolean isInMoveCheck() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("formerTopicIds")));
+    }
+
+    private ProcessorBuilder<?> processor(String reset) {
+        return shop.processor(shop.database, shop::pay).consumerProperty("auto.offset.reset", reset);
+    }
+
+    /** {@return the message of a processor that stops before it applies a record} */
+    private String refusal(ProcessorBuilder<?> builder) throws Exception {
+        List<String> before = shop.applied();
+        Processor processor = shop.start(builder);
+        Shop.await(() -> processor.stopReason().isPresent() || !shop.applied().equals(before));
+        assertThat(shop.applied()).isEqualTo(before);
+        return Shop.stopMessage(processor);
+    }
+
+    private void runStatements(String message) throws SQLException {
+        var statements = Pattern.compile("(INSERT|UPDATE|DELETE) [^;]*").matcher(message);
+        while (statements.find()) {
+            shop.execute(statements.group());
+        }
+    }
+
+    private String currentId() throws Exception {
+        var topics = shop.admin
+                .describeTopics(Set.of(shop.orders.name()))
+                .allTopicNames()
+                .get();
+        return topics.values().iterator().next().topicId().toString();
+    }
+
+    private void storePosition(Topic<?, ?> topic, String id, long position) throws SQLException {
+        shop.execute("INSERT INTO #positions VALUES ('%s', '%s', 0, '%s', %s, 0)"
+                .formatted(shop.name, id, topic.name(), position));
+    }
+
+    private void setOffset(Topic<?, ?> topic, int partition, long offset) throws Exception {
+        var offsets = Map.of(new TopicPartition(topic.name(), partition), new OffsetAndMetadata(offset));
+        shop.admin.alterConsumerGroupOffsets(shop.name, offsets).all().get();
+    }
+}
