@@ -11,7 +11,7 @@
 
   <artifactId>kafka-txn-postgres</artifactId>
   <name>kafka-txn PostgreSQL</name>
-  <description>PostgreSQL in a child process, for tests and examples; never published</description>
+  <description>PostgreSQL, MySQL and MariaDB in a child process, for tests and examples; never published</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>

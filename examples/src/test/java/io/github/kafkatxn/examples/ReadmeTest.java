@@ -30,7 +30,8 @@ class ReadmeTest {
     private static final Pattern CODE = Pattern.compile("(ReadmeCode|MigrationCode|InDoubtCommitTest|Transfers"
             + "|LoopApp|ListApp|TransferService|TransferLoopTest|TransfersTest|Numbering|SingleCallsApp|ShareApp|ProcessorApp|LoopAppTest"
             + "|ShareWorker|ShareWorkerMockTest"
-            + "|Bank|LocalKafka|OrderController|PaymentsApplication|SerdesContract|DatabaseTest"
+            + "|Bank|BookedIds|BankOnMySqlContract"
+            + "|LocalKafka|OrderController|PaymentsApplication|SerdesContract|DatabaseTest"
             + "|AgentApplication|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|Payments|PaymentsCheckTest"
             + "|Invoices|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
 

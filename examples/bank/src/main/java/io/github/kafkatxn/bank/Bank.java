@@ -5,6 +5,7 @@ import io.github.kafkatxn.jdbc.Database;
 import io.github.kafkatxn.jdbc.JdbcTransform;
 import io.github.kafkatxn.jdbc.Outbox;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.Outputs;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.StopReason;
@@ -12,6 +13,7 @@ import io.github.kafkatxn.processor.Topic;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.serialization.Serdes;
 
 /** Accepts transfers, books each of them exactly once, and sends a receipt. Any number of instances can run. */
@@ -46,7 +48,7 @@ public final class Bank {
         var dataSource = new HikariDataSource();
         dataSource.setJdbcUrl(url);
         dataSource.addDataSourceProperty("socketTimeout", "60");
-        dataSource.addDataSourceProperty("options", "-c idle_in_transaction_session_timeout=10s");
+        dataSource.addDataSourceProperty("options", "-c lock_timeout=5s -c idle_in_transaction_session_timeout=10s");
         return dataSource;
     }
 
@@ -54,12 +56,18 @@ public final class Bank {
             throws SQLException {
         Database.of(dataSource).createTables();
         return ExactlyOnceProcessor.builder(bootstrapServers, "bank")
-                .on(TRANSFERS, JdbcTransform.of(dataSource, (connection, transfer, outputs) -> {
-                    book(connection, transfer.value());
-                    outputs.send(RECEIPTS, transfer.key(), transfer.value());
-                }))
+                .on(TRANSFERS, JdbcTransform.of(dataSource, Bank::bookOnce))
                 .deadLetterTopic("transfers-dead")
                 .maxDeadLettersInARow(10);
+    }
+
+    /** The key of a transfer is its id. */
+    static void bookOnce(Connection connection, ConsumerRecord<String, Transfer> transfer, Outputs outputs)
+            throws SQLException {
+        if (BookedIds.add(connection, transfer.key(), transfer.value().text())) {
+            book(connection, transfer.value());
+            outputs.send(RECEIPTS, transfer.key(), transfer.value());
+        }
     }
 
     /** Changes the account with the lower number first, so that two transfers cannot deadlock. */

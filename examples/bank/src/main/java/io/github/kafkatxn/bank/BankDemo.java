@@ -84,6 +84,7 @@ public final class BankDemo {
                 "CREATE SCHEMA " + schema + "; CREATE TABLE requests (id TEXT PRIMARY KEY);"
                         + " CREATE TABLE accounts (id INTEGER PRIMARY KEY, cents BIGINT NOT NULL);"
                         + " INSERT INTO accounts SELECT id, 0 FROM generate_series(0, " + (ACCOUNTS - 1) + ") id");
+        execute(url, BookedIds.TABLE);
         try (var kafka = ReferenceCluster.start(
                         ClusterSettings.builder().nodes(3).build());
                 var dataSource = Bank.connect(url)) {
@@ -105,7 +106,7 @@ public final class BankDemo {
         try {
             Process first = startInstance();
             Process second = startInstance();
-            step("started two instances; 1 % of the transfers name an unknown account");
+            step("started two instances; 10 % of the transfers are sent twice, and 1 % name an unknown account");
             instances.remove(first);
             first.destroyForcibly();
             startInstance();
@@ -123,6 +124,9 @@ public final class BankDemo {
                 step("let PostgreSQL crash, and started it again");
             }
             awaitResults();
+            kafka.awaitLagZero("bank", STEP_TIMEOUT, "transfers");
+            System.out.println("the topic has " + kafka.records("transfers").size() + " records for " + accepted.size()
+                    + " transfers");
             for (Process instance : instances) {
                 instance.destroy();
                 instance.waitFor(1, TimeUnit.MINUTES);
@@ -150,15 +154,28 @@ public final class BankDemo {
                     i % 100 == 50 ? ACCOUNTS : random.nextInt(ACCOUNTS),
                     random.nextLong(1, 100_000));
             accepted.put(id, transfer);
+            boolean twice = i % 10 == 5;
             await("the database accepts " + id, () -> {
                 try {
                     Bank.accept(dataSource, outbox, id, transfer);
+                    if (twice) {
+                        sendAgain(id, transfer);
+                    }
                     return true;
                 } catch (SQLException e) {
                     System.out.println("  repeating the request for " + id + ": " + e.getMessage());
                     return false;
                 }
             });
+        }
+    }
+
+    /** Writes a second record to the topic, as an outbox does after a restore from a backup. */
+    private void sendAgain(String id, Transfer transfer) throws SQLException {
+        try (var connection = dataSource.getConnection()) {
+            connection.setAutoCommit(false);
+            outbox.send(connection, Bank.TRANSFERS, id, transfer);
+            connection.commit();
         }
     }
 

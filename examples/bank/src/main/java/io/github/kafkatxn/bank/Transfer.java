@@ -9,9 +9,12 @@ public record Transfer(int from, int to, long cents) {
 
     static Serde<Transfer> serde() {
         return Serdes.serdeFrom(
-                (topic, transfer) ->
-                        (transfer.from + "," + transfer.to + "," + transfer.cents).getBytes(StandardCharsets.UTF_8),
+                (topic, transfer) -> transfer.text().getBytes(StandardCharsets.UTF_8),
                 (topic, bytes) -> parse(new String(bytes, StandardCharsets.UTF_8)));
+    }
+
+    String text() {
+        return from + "," + to + "," + cents;
     }
 
     static Transfer parse(String text) {

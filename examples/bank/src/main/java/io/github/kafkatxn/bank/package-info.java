@@ -1,6 +1,6 @@
 /**
- * A bank with accounts in PostgreSQL. Copy {@link io.github.kafkatxn.bank.Bank}; the other classes cause faults and
- * check the result.
+ * A bank with accounts in PostgreSQL. Copy {@link io.github.kafkatxn.bank.Bank} and {@code BookedIds}; the other
+ * classes cause faults and check the result.
  */
 @NullMarked
 package io.github.kafkatxn.bank;

@@ -58,8 +58,8 @@ import org.apache.kafka.common.config.ConfigException;
  *
  * <p>If one database transaction hangs for 5 minutes longer than {@code transformTimeout}, the processor stops. This
  * happens if a statement waits that long for a lock, or for a database that does not respond. To prevent this, set a
- * socket timeout, and a lock timeout below {@code transformTimeout} ({@code lock_timeout} in PostgreSQL). The processor
- * then logs an outage, and repeats the record.
+ * socket timeout, and a lock timeout below both it and {@code transformTimeout} ({@code lock_timeout} in PostgreSQL).
+ * The processor then logs an outage, and repeats the record.
  *
  * <h2>Records that block their partition</h2>
  *

@@ -71,9 +71,10 @@ class DatabaseTest {
                                     () -> context.getBean(OutboxTemplate.class).send(ORDERS, "alone", "7"))
                             .hasMessageContaining("@Transactional");
                     assertNeedsOpenTransactionOfItsDatabase(context);
-                    assertThatThrownBy(() -> accounts.order("closed", 7)).hasMessageContaining("closed");
+                    assertThatThrownBy(() -> accounts.order("refused", "closed", 7))
+                            .hasMessageContaining("closed");
                     for (int i = 0; i < 50; i++) {
-                        accounts.order("alice", i == 20 ? -1 : 100);
+                        accounts.order("order-" + i, "alice", i == 20 ? -1 : 100);
                     }
 
                     eventually()
@@ -171,8 +172,8 @@ class DatabaseTest {
         private int versionConflicts;
 
         @Transactional
-        public void order(String customer, long cents) {
-            outbox.send(ORDERS, customer, Long.toString(cents));
+        public void order(String orderId, String customer, long cents) {
+            outbox.send(ORDERS, orderId, Long.toString(cents));
             if (customer.equals("closed")) {
                 throw new IllegalArgumentException("the account is closed");
             }
