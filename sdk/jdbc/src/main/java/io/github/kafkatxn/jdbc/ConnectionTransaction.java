@@ -2,6 +2,7 @@ package io.github.kafkatxn.jdbc;
 
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.jdbc.internal.ManagedDataSources;
+import io.github.kafkatxn.jdbc.internal.NetworkTimeout;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
@@ -10,6 +11,7 @@ import javax.sql.DataSource;
 final class ConnectionTransaction implements JdbcTransaction {
     private final DataSource dataSource;
     private final Connection connection;
+    private final NetworkTimeout networkTimeout;
     private final boolean autoCommit;
     private boolean committed;
 
@@ -17,8 +19,14 @@ final class ConnectionTransaction implements JdbcTransaction {
         this.dataSource = dataSource;
         connection = dataSource.getConnection();
         try {
-            autoCommit = connection.getAutoCommit();
-            connection.setAutoCommit(false);
+            networkTimeout = new NetworkTimeout(connection);
+            try {
+                autoCommit = connection.getAutoCommit();
+                connection.setAutoCommit(false);
+            } catch (SQLException | RuntimeException e) {
+                networkTimeout.restore();
+                throw e;
+            }
         } catch (SQLException | RuntimeException e) {
             try (connection) {
                 throw e;
@@ -29,6 +37,11 @@ final class ConnectionTransaction implements JdbcTransaction {
     @Override
     public Connection connection() {
         return connection;
+    }
+
+    @Override
+    public NetworkTimeout networkTimeout() {
+        return networkTimeout;
     }
 
     @Override
@@ -45,10 +58,15 @@ final class ConnectionTransaction implements JdbcTransaction {
     @Override
     public void close() throws SQLException {
         try (connection) {
-            if (!committed) {
-                connection.rollback();
+            networkTimeout.apply();
+            try {
+                if (!committed) {
+                    connection.rollback();
+                }
+                connection.setAutoCommit(autoCommit);
+            } finally {
+                networkTimeout.restore();
             }
-            connection.setAutoCommit(autoCommit);
         }
     }
 }

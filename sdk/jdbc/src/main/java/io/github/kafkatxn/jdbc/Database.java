@@ -3,6 +3,7 @@ package io.github.kafkatxn.jdbc;
 import io.github.kafkatxn.internal.config.SdkVersion;
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.jdbc.internal.ManagedDataSources;
+import io.github.kafkatxn.jdbc.internal.NetworkTimeout;
 import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.tracing.RecordHook.Scope;
 import io.github.kafkatxn.tracing.internal.Untraced;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Locale;
 import java.util.Objects;
@@ -53,8 +55,12 @@ import org.slf4j.LoggerFactory;
  * <h2>Connection pools</h2>
  *
  * <p>The processor cannot continue while the pool returns broken connections. Let the pool validate them, for example
- * with {@code testOnBorrow} in Tomcat's pool. After a failover, HikariCP can keep read-only connections until their
- * {@code maxLifetime}.
+ * with {@code testOnBorrow} in Tomcat's pool. If the server of a connection has become read-only, the library aborts
+ * that connection, so that the pool replaces it. It never aborts a connection that you pass to {@link Outbox#send}.
+ *
+ * <p>For its own statements, commits and rollbacks, the library lowers the network timeout to 30 s. Only the socket
+ * timeout of your driver limits your statements and {@code Outbox.send}. With Spring, the same holds for the beginning
+ * of a transaction, and for an end that runs your callbacks.
  *
  * <p>If the limit for idle transactions is shorter than a wait of your code, the database closes the connection at each
  * attempt, and the record blocks its partition.
@@ -182,9 +188,29 @@ public final class Database {
 
     private <T> T commit(JdbcTransaction transaction, Sql.SqlFunction<Sql, T> work) throws SQLException {
         try (transaction) {
-            T result = work.apply(new Sql(transaction.connection(), tablePrefix));
+            T result = run(transaction, work);
             transaction.commit();
             return result;
+        }
+    }
+
+    /**
+     * Runs the first statements of a transaction, before code of the application can make it read-only. Aborts a
+     * connection to a read-only server: the pool finds it valid, but only a new connection reaches the new primary.
+     */
+    <T> T run(JdbcTransaction transaction, Sql.SqlFunction<Sql, T> work) throws SQLException {
+        Connection connection = transaction.connection();
+        try {
+            return work.apply(new Sql(connection, tablePrefix));
+        } catch (SQLException e) {
+            try {
+                if (SqlErrors.isReadOnly(e) && !connection.isReadOnly()) {
+                    connection.abort(Runnable::run);
+                }
+            } catch (SQLException | RuntimeException | AbstractMethodError notAborted) {
+                e.addSuppressed(notAborted);
+            }
+            throw e;
         }
     }
 
@@ -193,13 +219,20 @@ public final class Database {
         if (SqlErrors.isMissingTable(cause)) {
             return new ConfigException("Could not " + action + ". " + missingTableAdvice(cause));
         }
+        return new OutageException("Could not " + action + timeoutAdvice(cause) + ": " + cause.getMessage(), cause);
+    }
+
+    private static String timeoutAdvice(Exception cause) {
+        if (SqlErrors.isNetworkTimeout(cause)) {
+            return " (the database has not responded within " + NetworkTimeout.SECONDS
+                    + " s, or within the timeout of the driver)";
+        }
         // PostgreSQL describes a timeout of the driver as a "user request".
-        String advice = cause instanceof SQLException sql && "57014".equals(sql.getSQLState())
+        return cause instanceof SQLException sql && "57014".equals(sql.getSQLState())
                 ? " (the library cancels its statements after " + Sql.TIMEOUT_SECONDS
                         + " s, and the database may have a shorter"
                         + " limit; check whether another session holds a lock)"
                 : "";
-        return new OutageException("Could not " + action + advice + ": " + cause.getMessage(), cause);
     }
 
     String missingTableAdvice(Exception cause) {

@@ -194,9 +194,10 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
 
     private <T> T readPositions(String topic, Sql.SqlFunction<Sql, T> queries) {
         try (JdbcTransaction transaction = connect()) {
-            Sql sql = new Sql(transaction.connection(), database.tablePrefix);
-            sql.usePrimary("#positions", "lock_id");
-            return queries.apply(sql);
+            return database.run(transaction, sql -> {
+                sql.usePrimary("#positions", "lock_id");
+                return queries.apply(sql);
+            });
         } catch (SQLException e) {
             throw database.failure("read the positions of the topic " + topic, e);
         }

@@ -3,6 +3,7 @@ package io.github.kafkatxn.jdbc;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -24,6 +25,13 @@ final class OutboxScan {
     private static final int MAX_BATCH_BYTES = 4 << 20;
 
     final SettledIds settled = new SettledIds();
+    private final TopicIndex index = new TopicIndex();
+
+    /**
+     * The most rows that a search measures. MySQL reads a whole row to find its size, so this number falls after a
+     * search that has found more bytes than a batch takes.
+     */
+    private int window = Integer.MAX_VALUE;
 
     /** No row below this id exists or will exist, except those of {@link #lastHeld}. */
     private long floor = SettledIds.NONE;
@@ -47,7 +55,10 @@ final class OutboxScan {
         if (full) {
             lastFullScan = now;
         }
-        List<Row> rows = read(sql, full ? Long.MIN_VALUE : floor - OVERLAP, limit, held);
+        int count = Math.min(limit, window);
+        List<Row> rows = !held.isEmpty() && index.exists(sql, now)
+                ? measure(sql, index.oldest(sql, count, held))
+                : read(sql, full ? Long.MIN_VALUE : floor - OVERLAP, count, held);
         long first = rows.isEmpty() ? Long.MAX_VALUE : rows.get(0).id();
         if (first < floor) {
             settled.reset();
@@ -63,7 +74,21 @@ final class OutboxScan {
             }
             bytes += row.bytes();
         }
+        window = ids.size() < rows.size() ? 2 * ids.size() : Math.max(window, 2 * ids.size());
         return ids;
+    }
+
+    /** Keeps the id of a row that was deleted meanwhile, because an empty result would raise the floor. */
+    private static List<Row> measure(Sql sql, List<Long> ids) throws SQLException {
+        if (ids.isEmpty()) {
+            return List.of();
+        }
+        Map<Long, Long> sizes = new HashMap<>();
+        sql.query(
+                        "SELECT id, OCTET_LENGTH(content) FROM #outbox WHERE id IN (" + Sql.list(ids) + ")",
+                        row -> new Row(row.getLong(1), row.getLong(2)))
+                .forEach(row -> sizes.put(row.id(), row.bytes()));
+        return ids.stream().map(id -> new Row(id, sizes.getOrDefault(id, 0L))).toList();
     }
 
     private static List<Row> read(Sql sql, long from, int limit, Map<String, Long> held) throws SQLException {

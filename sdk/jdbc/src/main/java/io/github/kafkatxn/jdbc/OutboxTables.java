@@ -4,14 +4,12 @@ import io.github.kafkatxn.internal.stored.RecordCodec;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigException;
@@ -34,6 +32,9 @@ final class OutboxTables {
 
     /** The heartbeat that the previous step has stored. */
     private long heartbeat;
+
+    /** The last heartbeat that this relay knows to be committed. The commit of {@link #heartbeat} may have failed. */
+    private long committedHeartbeat;
 
     private OutboxScan scan = new OutboxScan();
 
@@ -99,7 +100,23 @@ final class OutboxTables {
                             + ", and run the statement again. If you have not renamed it, use the name "
                             + known + ", or give this outbox another table prefix");
         }
+        warnIfCommitsWereLost(rows.get(0).heartbeat());
         return rows.get(0);
+    }
+
+    private void warnIfCommitsWereLost(long storedHeartbeat) {
+        if (storedHeartbeat < committedHeartbeat) {
+            LOG.warn(
+                    "{}: the database has lost changes that were committed: the heartbeat in {} has fallen from {} to {}."
+                            + " This happens after a restore, or if a standby that lags replaces the primary. The relay"
+                            + " continues, and may send rows again. Kafka may also have records of transactions that the"
+                            + " database has lost. Compare the latest records with the database, and use synchronous replication",
+                    name,
+                    schema.table("relay"),
+                    committedHeartbeat,
+                    storedHeartbeat);
+        }
+        committedHeartbeat = storedHeartbeat;
     }
 
     /** {@return the name of the outbox whose relays have this transactional id} */
@@ -150,14 +167,25 @@ final class OutboxTables {
         String update = "UPDATE #relay SET owner_id = ?, heartbeat = heartbeat + 1"
                 + " WHERE heartbeat = ? AND transactional_id = ? AND COALESCE(batch_id, 'none') = ?";
         String batch = seen.batch() == null ? "none" : seen.batch().id();
-        return schema.inTransaction(sql -> {
+        boolean active = schema.inTransaction(sql -> {
             sql.requireDurableCommit();
             return sql.update(update, owner, seen.heartbeat(), seen.transactionalId(), batch) == 1;
         });
+        if (active) {
+            committedHeartbeat = heartbeat;
+        }
+        return active;
+    }
+
+    /** Runs a step of the active relay. */
+    private <T> T step(Sql.SqlFunction<Sql, T> work) throws SQLException {
+        T result = schema.inTransaction(work);
+        committedHeartbeat = heartbeat;
+        return result;
     }
 
     void heartbeat() throws SQLException {
-        schema.inTransaction(sql -> {
+        step(sql -> {
             updateAsOwner(sql, "");
             scan.settled.advance(sql);
             return true;
@@ -168,6 +196,9 @@ final class OutboxTables {
     void release() throws SQLException {
         schema.inTransaction(sql -> {
             sql.requireDurableCommit();
+            // This update and the next relay raise the heartbeat, which would hide a loss.
+            sql.query("SELECT heartbeat FROM #relay WHERE owner_id = ? FOR UPDATE", row -> row.getLong(1), owner)
+                    .forEach(this::warnIfCommitsWereLost);
             return sql.update("UPDATE #relay SET heartbeat = heartbeat + 1, owner_id = NULL WHERE owner_id = ?", owner);
         });
     }
@@ -187,7 +218,7 @@ final class OutboxTables {
      * @return empty if there is no row to send
      */
     Optional<Claim> beginBatch(int limit, Map<String, Long> held, long offset) throws SQLException {
-        return schema.inTransaction(sql -> {
+        return step(sql -> {
             List<Row> rows = rows(sql, scan.oldest(sql, limit, held, System.nanoTime()));
             if (rows.isEmpty()) {
                 return Optional.empty();
@@ -196,7 +227,7 @@ final class OutboxTables {
             boolean current = rows.get(0).heartbeat() == heartbeat;
             SortedMap<Long, ProducerRecord<byte[], byte[]>> records = new TreeMap<>();
             rows.forEach(row -> records.put(row.id(), RecordCodec.decode(row.content(), table(), row.id())));
-            OutboxBatch batch = new OutboxBatch(UUID.randomUUID().toString(), list(records.keySet()), offset);
+            OutboxBatch batch = new OutboxBatch(UUID.randomUUID().toString(), Sql.list(records.keySet()), offset);
             updateAsOwner(sql, ", batch_id = ?, batch_rows = ?, batch_offset = ?", batch.id(), batch.rows(), offset);
             if (!current) {
                 throw new ConfigException("A standby has answered a query for " + table() + ", although the transaction"
@@ -215,13 +246,13 @@ final class OutboxTables {
         }
         sql.requireCommittedReads();
         return sql.query(
-                "SELECT id, content, (SELECT heartbeat FROM #relay) FROM #outbox WHERE id IN (" + list(ids) + ")",
+                "SELECT id, content, (SELECT heartbeat FROM #relay) FROM #outbox WHERE id IN (" + Sql.list(ids) + ")",
                 row -> new Row(row.getLong(1), row.getBytes(2), row.getLong(3)));
     }
 
     /** Deletes the rows of a batch if it is committed in Kafka. Otherwise they become part of the next batch. */
     void endBatch(OutboxBatch batch, boolean committed) throws SQLException {
-        schema.inTransaction(sql -> {
+        step(sql -> {
             updateAsOwner(sql, ", batch_id = NULL, batch_rows = NULL, batch_offset = NULL");
             if (committed) {
                 deleteRows(sql, batch.rows());
@@ -238,7 +269,7 @@ final class OutboxTables {
         }
         List<Long> kept = sql.query("SELECT id FROM #outbox WHERE id IN (" + ids + ")", row -> row.getLong(1));
         if (!kept.isEmpty()) {
-            throw new ConfigException("The relay has sent the rows " + list(kept) + " of " + table()
+            throw new ConfigException("The relay has sent the rows " + Sql.list(kept) + " of " + table()
                     + ", but its DELETE does not remove them. All later rows wait. Check the triggers, rules and row"
                     + " security policies of the table");
         }
@@ -279,9 +310,5 @@ final class OutboxTables {
                             + " in a crash, a failover or a restore. The relay checks whether Kafka has the stored batch. If the"
                             + " database has also lost later batches, the relay sends their rows again");
         }
-    }
-
-    private static String list(Collection<Long> ids) {
-        return ids.stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 }

@@ -55,7 +55,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
     boolean lockOrClose() throws SQLException {
         OptionalLong locked;
         try {
-            locked = rows.lock(sql, lockId);
+            locked = database.run(transaction, first -> rows.lock(first, lockId));
             // A second record would read the snapshot of the first one.
             full = sql.isMySql()
                     && sql.connection().getTransactionIsolation() == Connection.TRANSACTION_REPEATABLE_READ;
@@ -91,6 +91,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
     public void transform(ConsumerRecord<K, V> record, Outputs outputs) throws Exception {
         long start = System.nanoTime();
         records++;
+        transaction.networkTimeout().restore();
         transaction.checkParticipants(guard.guarded);
         try {
             handler.handle(guard.guarded, record, outputs);
@@ -118,7 +119,14 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
             transaction.runLast(() -> {
                 guard.requireNoForbiddenCall();
                 transaction.checkParticipants(guard.guarded);
-                store(newPosition, outputs);
+                transaction.networkTimeout().apply();
+                try {
+                    store(newPosition, outputs);
+                } finally {
+                    if (commitRunsCode) {
+                        transaction.networkTimeout().restore();
+                    }
+                }
             });
             transaction.commit();
         } catch (OutageException e) {

@@ -5,8 +5,10 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
@@ -23,6 +25,11 @@ record Sql(Connection connection, String tablePrefix) {
     private interface Cleanup extends AutoCloseable {
         @Override
         void close() throws SQLException;
+    }
+
+    /** {@return the ids, separated by commas} */
+    static String list(Collection<Long> ids) {
+        return ids.stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 
     String product() throws SQLException {

@@ -3,6 +3,7 @@ package io.github.kafkatxn.jdbc;
 import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.failure.OutageExceptions;
 import io.github.kafkatxn.internal.failure.SqlFailures;
+import java.net.SocketTimeoutException;
 import java.sql.SQLException;
 import java.util.stream.Stream;
 
@@ -41,6 +42,16 @@ final class SqlErrors {
     /** {@return whether the database rejects a statement because a transaction is open} */
     static boolean needsNewTransaction(Throwable thrown) {
         return hasState(thrown, "25001");
+    }
+
+    /** {@return whether the server or the transaction is read-only} */
+    static boolean isReadOnly(Throwable thrown) {
+        return sqlCauses(thrown).anyMatch(SqlFailures::isReadOnly);
+    }
+
+    /** {@return whether the driver has stopped waiting for a response} */
+    static boolean isNetworkTimeout(Throwable thrown) {
+        return Causes.of(thrown).anyMatch(SocketTimeoutException.class::isInstance);
     }
 
     private static boolean hasState(Throwable thrown, String... prefixes) {

@@ -2,6 +2,7 @@ package io.github.kafkatxn.spring;
 
 import io.github.kafkatxn.internal.failure.TransformConfigException;
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
+import io.github.kafkatxn.jdbc.internal.NetworkTimeout;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
@@ -31,6 +32,7 @@ final class SpringTransaction implements JdbcTransaction {
     private final Object resourceKey;
     private final ConnectionHolder holder;
     private final Connection connection;
+    private final NetworkTimeout networkTimeout;
     private boolean committed;
     private @Nullable Exception failureAfterCommit;
 
@@ -43,7 +45,7 @@ final class SpringTransaction implements JdbcTransaction {
     /** The current record has called a method that runs outside of this transaction. */
     private boolean suspended;
 
-    SpringTransaction(PlatformTransactionManager manager, DataSource dataSource) {
+    SpringTransaction(PlatformTransactionManager manager, DataSource dataSource) throws SQLException {
         this.manager = manager;
         this.resourceKey = TransactionManagers.resourceKey(dataSource);
         // A bean may create the tables during its own transaction. In H2 and MySQL, CREATE TABLE would commit that one.
@@ -52,7 +54,8 @@ final class SpringTransaction implements JdbcTransaction {
         try {
             this.holder = activeHolder();
             this.connection = holder.getConnection();
-        } catch (RuntimeException | Error e) {
+            this.networkTimeout = new NetworkTimeout(connection);
+        } catch (SQLException | RuntimeException | Error e) {
             // Hibernate may connect only now, and fail. Without a rollback, later @Transactional methods of this
             // thread would join this transaction, which never commits.
             try {
@@ -111,6 +114,11 @@ final class SpringTransaction implements JdbcTransaction {
     @Override
     public Connection connection() {
         return connection;
+    }
+
+    @Override
+    public NetworkTimeout networkTimeout() {
+        return networkTimeout;
     }
 
     /** Spring binds each connection that a {@code JdbcTemplate} takes during a transaction to the thread. */
@@ -247,6 +255,7 @@ final class SpringTransaction implements JdbcTransaction {
         if (hasCallbacks()) {
             CheckedExceptionGuard.install();
         }
+        TimeoutRestorer.beforeEnd(networkTimeout, manager, hasCallbacks());
         try {
             manager.commit(status);
         } catch (Exception e) {
@@ -268,6 +277,8 @@ final class SpringTransaction implements JdbcTransaction {
         shared = false;
         if (!status.isCompleted()) {
             checkConnection();
+            networkTimeout.apply();
+            TimeoutRestorer.beforeEnd(networkTimeout, manager, hasCallbacks());
             manager.rollback(status);
         }
         // A LazyConnectionDataSourceProxy skips the rollback of a lost connection, instead of failing.

@@ -30,7 +30,6 @@ public final class SqlFailures {
             "57P", // the server shuts down or starts
             "57014", // a statement timeout of PostgreSQL
             "70100", // a statement timeout of MySQL
-            "25006", // read-only, as during a failover
             "25P03", // PostgreSQL has ended the session after idle_in_transaction_session_timeout
             "25P04", // PostgreSQL has ended the session after transaction_timeout
             "26000", // PgBouncer has changed the server connection of a prepared statement
@@ -45,8 +44,6 @@ public final class SqlFailures {
             1135, // cannot create a thread
             1203, // too many connections of the user
             1226, // another limit of the user
-            1290, // read-only
-            1836, // read-only
             3024, // a statement timeout
             9001); // ProxySQL reaches no server
 
@@ -124,6 +121,7 @@ public final class SqlFailures {
     public static boolean isUnavailable(SQLException e) {
         return (hasState(e, UNAVAILABLE_STATES) && !isFromStreamParameter(e))
                 || hasMySqlCode(e, MYSQL_UNAVAILABLE_CODES)
+                || isReadOnly(e)
                 || (hasState(e, List.of("54000"))
                         && WRAPAROUND_ROUTINES.contains(PostgresOrigin.of(e).routine()))
                 // PostgreSQL has no state for some errors of the file system. Extensions use XX000 for invalid values.
@@ -135,6 +133,15 @@ public final class SqlFailures {
                 || isFromGetConnection(e)
                 // HikariCP closes a broken connection. Spring then throws the exception of the failed rollback.
                 || "Connection is closed".equals(e.getMessage());
+    }
+
+    /**
+     * {@return whether the server or the transaction is read-only, as during a failover}
+     *
+     * @param e the exception
+     */
+    public static boolean isReadOnly(SQLException e) {
+        return hasState(e, List.of("25006")) || hasMySqlCode(e, Set.of(1290, 1836));
     }
 
     /**

@@ -14,6 +14,12 @@ public interface JdbcTransaction extends AutoCloseable {
     Connection connection();
 
     /**
+     * {@return the timeout for the statements of the library} It applies from the beginning. The transaction restores
+     * that of the application before it releases the connection.
+     */
+    NetworkTimeout networkTimeout();
+
+    /**
      * Checks that the application's changes belong to this transaction. The library calls it before and after each call
      * of the transform, also after an exception, and before the commit.
      *
