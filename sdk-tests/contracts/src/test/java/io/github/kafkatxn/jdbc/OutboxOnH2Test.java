@@ -601,7 +601,7 @@ class OutboxOnH2Test {
             Outbox restarted = shop.outbox(shop.database);
             Shop.await(() -> restarted.failure().toString().contains("cleanup.policy=delete"));
             restarted.close();
-            assertThat(log.lines("was closed while its relay was failing")).hasSize(1);
+            assertThat(log.lines("was stopped while its relay was failing")).hasSize(1);
         }
     }
 

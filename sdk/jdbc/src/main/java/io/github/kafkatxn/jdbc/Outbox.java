@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import io.github.kafkatxn.internal.config.ContextClassLoader;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.tracing.RecordHook;
@@ -13,6 +14,7 @@ import java.util.LinkedHashSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -53,7 +55,18 @@ public final class Outbox implements AutoCloseable {
     private final Database database;
     private final OutboxSchema schema;
     private final OutboxSerializer serializer;
-    private final OutboxRelay relay;
+    private final SchemaSearch search;
+    private final Supplier<OutboxRelay> newRelay;
+    private final @Nullable ClassLoader classLoader = Thread.currentThread().getContextClassLoader();
+
+    /** Guards the changes of the following fields. */
+    private final Object lifecycle = new Object();
+
+    /** The relay of the last start. Each start has a new one, which takes over like the relay of another instance. */
+    private volatile Optional<OutboxRelay> relay = Optional.empty();
+
+    private volatile boolean stopped = true;
+    private volatile boolean closed;
 
     private Outbox(Builder builder, ProducerSettings producer) {
         this.name = producer.transactionalId();
@@ -62,14 +75,13 @@ public final class Outbox implements AutoCloseable {
         this.backlog = new OutboxBacklog(name, schema);
         Hooks hooks = new Hooks(name, builder.hooks);
         this.serializer = new OutboxSerializer(producer.properties(), hooks);
-        this.relay = new OutboxRelay(
-                database,
-                schema,
-                producer,
-                hooks,
-                builder.pollInterval,
-                builder.takeoverAfter,
-                builder.independentTopics);
+        this.search = new SchemaSearch(name, schema);
+        // The caller may change the builder later.
+        Duration pollInterval = builder.pollInterval;
+        Duration takeoverAfter = builder.takeoverAfter;
+        boolean independentTopics = builder.independentTopics;
+        this.newRelay = () ->
+                new OutboxRelay(database, schema, producer, hooks, pollInterval, takeoverAfter, independentTopics);
     }
 
     /**
@@ -141,7 +153,7 @@ public final class Outbox implements AutoCloseable {
                             + " With Spring, call OutboxTemplate.send in a @Transactional method instead: a connection"
                             + " from DataSource.getConnection() does not join that transaction");
         }
-        String owner = relay.ownerInOtherCluster().orElse(null);
+        String owner = relay.flatMap(OutboxRelay::ownerInOtherCluster).orElse(null);
         if (owner != null) {
             // A transform treats this exception as an outage, so its record does not become a dead letter.
             throw new SQLTransientConnectionException("The outbox " + name + " refuses the record, because it would"
@@ -149,6 +161,9 @@ public final class Outbox implements AutoCloseable {
                     + owner
                     + ", whose topic " + owner + " does not exist on the brokers of " + name
                     + ". Give each outbox its own table prefix. If you have renamed the outbox, see Outbox.failure()");
+        }
+        if (stopped) {
+            search.request();
         }
         try {
             schema.on(connection)
@@ -173,25 +188,68 @@ public final class Outbox implements AutoCloseable {
     }
 
     /**
-     * {@return why the relay of this instance cannot send records now; empty if it works, or if another relay sends
-     * them} The relay notices unavailable brokers only while rows wait, or when it becomes the active relay. With the
-     * default timeouts, it needs up to about 40 s to notice them.
+     * {@return why the relay of this instance cannot send records now; empty if it works, if it is {@linkplain #stop()
+     * stopped}, or if another relay sends them} The relay notices unavailable brokers only while rows wait, or when it
+     * becomes the active relay. With the default timeouts, it needs up to about 40 s to notice them.
      *
      * <p>If the table prefix names no schema, the result also reports rows that an outbox with this name has left in
      * another schema, and that no relay has sent for {@code takeoverAfter}.
      */
     public Optional<Throwable> failure() {
-        return relay.failure();
+        return stopped ? Optional.empty() : relay.flatMap(OutboxRelay::failure);
+    }
+
+    /**
+     * Starts the relay after {@link Builder#build()} or {@link #stop()}, unless it is running. Waits only for a
+     * {@code stop()} of another thread.
+     *
+     * @throws IllegalStateException if the outbox is closed
+     */
+    public void start() {
+        synchronized (lifecycle) {
+            if (closed) {
+                throw new IllegalStateException("The outbox " + name + " is closed, so it cannot start again");
+            }
+            if (stopped) {
+                OutboxRelay next = ContextClassLoader.with(classLoader, newRelay);
+                next.start();
+                relay = Optional.of(next);
+                stopped = false;
+            }
+        }
+    }
+
+    /**
+     * Stops the relay of this instance until {@link #start()}, and lets another instance take over. First sends the
+     * waiting records like {@link #close()}, and waits at most 10 seconds. Does nothing unless the relay is running.
+     *
+     * <p>{@link #send} still stores its rows. They wait for the next active relay: {@code close()} of a stopped outbox
+     * does not send them.
+     */
+    public void stop() {
+        synchronized (lifecycle) {
+            if (isRunning()) {
+                stopped = true;
+                relay.ifPresent(OutboxRelay::close);
+            }
+        }
+    }
+
+    /**
+     * {@return whether the relay is started, and not stopped or closed} It may be failing, or not be the active one.
+     */
+    public boolean isRunning() {
+        return !stopped && !closed;
     }
 
     /**
      * Stops the relay, and waits at most 10 seconds, also if the thread is interrupted. First sends the waiting records
-     * for up to 4 seconds or until the first failure, unless another relay is active. If the active relay has shown no
-     * heartbeat since this outbox started, this method takes over, at the earliest 2 seconds after the start. Another
-     * instance or the next start sends the remaining records. If the relay has not finished after 8 seconds,
-     * {@link #failure()} is present afterwards. An empty {@code failure()} does not mean that all records were sent.
-     * Serdes that a call of {@link #send} is still using are not closed. A later {@link #send} still stores its row,
-     * for another instance or the next start.
+     * for up to 4 seconds or until the first failure, unless the relay is already {@linkplain #stop() stopped} or
+     * another relay is active. If the active relay has shown no heartbeat since this outbox started, this method takes
+     * over, at the earliest 2 seconds after the start. Another instance or the next start sends the remaining records.
+     * If the relay has not finished after 8 seconds, {@link #failure()} is present afterwards. An empty
+     * {@code failure()} does not mean that all records were sent. Serdes that a call of {@link #send} is still using
+     * are not closed. A later {@link #send} still stores its row, for another instance or the next start.
      *
      * <p>Before {@code close()}, a job that writes many thousands of rows should wait until the table is empty or
      * {@code failure()} is present.
@@ -204,7 +262,13 @@ public final class Outbox implements AutoCloseable {
      */
     @Override
     public void close() {
-        relay.close();
+        synchronized (lifecycle) {
+            closed = true;
+        }
+        if (!stopped) {
+            relay.ifPresent(OutboxRelay::close);
+        }
+        search.close();
         serializer.close();
     }
 
@@ -316,7 +380,21 @@ public final class Outbox implements AutoCloseable {
          */
         public Outbox start() {
             Outbox outbox = new Outbox(this, producer.build());
-            outbox.relay.start();
+            outbox.start();
+            return outbox;
+        }
+
+        /**
+         * Creates a {@linkplain Outbox#stop() stopped} outbox, and returns immediately. It stores records, but does not
+         * connect to Kafka until {@link Outbox#start()}.
+         *
+         * @return the outbox, which the caller closes
+         * @throws IllegalArgumentException if a property is not valid
+         */
+        public Outbox build() {
+            Outbox outbox = new Outbox(this, producer.build());
+            // At the first send, the requests may hold all connections of the pool.
+            outbox.search.request();
             return outbox;
         }
 

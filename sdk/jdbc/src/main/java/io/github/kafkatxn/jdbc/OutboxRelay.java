@@ -323,7 +323,7 @@ final class OutboxRelay {
             if (closing && (claim == null || System.nanoTime() - closedAt > DRAIN_TIMEOUT.toNanos())) {
                 if (claim != null && tables.oldestId().isPresent()) {
                     LOG.warn(
-                            "{}: the outbox was closed, and {} still has rows. Another instance or the next start sends them",
+                            "{}: the outbox was stopped, and {} still has rows. Another instance or the next start sends them",
                             name,
                             tables.table());
                 }
@@ -481,7 +481,7 @@ final class OutboxRelay {
         } else {
             ownFailure()
                     .ifPresent(last -> LOG.warn(
-                            "{}: the outbox was closed while its relay was failing. The next active relay sends the records"
+                            "{}: the outbox was stopped while its relay was failing. The next active relay sends the records"
                                     + " in {}. Last failure: {}",
                             name,
                             tables.table(),

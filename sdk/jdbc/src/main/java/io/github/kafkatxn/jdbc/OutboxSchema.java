@@ -23,6 +23,9 @@ final class OutboxSchema {
     /** The current schema of the relay during its last search, or null before the first one. */
     private volatile @Nullable String searched;
 
+    /** The prefixes of the tables in other schemas. */
+    private volatile List<String> otherPrefixes = List.of();
+
     OutboxSchema(Database database) {
         this.database = database;
         this.prefix = database.tablePrefix.contains(".") ? database.tablePrefix : null;
@@ -34,17 +37,17 @@ final class OutboxSchema {
     }
 
     /**
-     * Chooses the tables, unless they are known. Only the relay calls this, because a data source may choose the schema
-     * by the calling thread.
+     * Chooses the tables, unless they are known. Only the relay and {@link SchemaSearch} call this, because a data
+     * source may choose the schema by the calling thread.
      *
-     * @return the prefixes of the tables in other schemas, if this call has made the choice
+     * @return the prefixes of the tables in other schemas
      */
     List<String> locate() throws SQLException {
         if (prefix != null) {
-            return List.of();
+            return otherPrefixes;
         }
         List<String> others = new ArrayList<>();
-        prefix = database.inPlainTransaction(sql -> {
+        String found = database.inPlainTransaction(sql -> {
             searched = currentSchema(sql.connection());
             sql.query("SELECT 1 FROM #outbox WHERE 1 = 0", row -> true);
             List<String> own = schemaOfTable(sql);
@@ -54,9 +57,13 @@ final class OutboxSchema {
             return prefixIn(own);
         });
         synchronized (this) {
+            if (prefix == null) {
+                otherPrefixes = others;
+                prefix = found;
+            }
             notifyAll();
         }
-        return others;
+        return otherPrefixes;
     }
 
     /** Runs a transaction on the primary that neither waits for the requests nor conflicts with them. */

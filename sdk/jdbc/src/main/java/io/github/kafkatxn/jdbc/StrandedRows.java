@@ -11,6 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.config.ConfigException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +33,7 @@ final class StrandedRows {
     private final Database database;
     private final Duration takeoverAfter;
     private final CountDownLatch closed = new CountDownLatch(1);
+    private final AtomicBoolean watching = new AtomicBoolean();
 
     /** By table prefix, the state at the last check if rows were waiting. */
     private final Map<String, Waiting> waiting = new ConcurrentHashMap<>();
@@ -47,9 +49,9 @@ final class StrandedRows {
         this.takeoverAfter = takeoverAfter;
     }
 
-    /** Checks the tables with these prefixes until {@link #close()}. */
+    /** Checks the tables with these prefixes until {@link #close()}. A second call has no effect. */
     void watch(List<String> prefixes) {
-        if (!prefixes.isEmpty()) {
+        if (!watching.getAndSet(true) && !prefixes.isEmpty()) {
             Thread thread = new Thread(() -> run(new ArrayList<>(prefixes)), "kafka-txn-outbox-schemas " + name);
             thread.setDaemon(true);
             thread.start();

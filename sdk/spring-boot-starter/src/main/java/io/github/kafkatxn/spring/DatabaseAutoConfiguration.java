@@ -26,6 +26,7 @@ import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEn
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.DependsOn;
@@ -114,13 +115,19 @@ public final class DatabaseAutoConfiguration {
                             producer, outbox.producerProperties().keySet(), "kafka-txn.outbox.producer-properties")
                     .forEach(builder::property);
             hooks.all().forEach(builder::hook);
-            return builder.pollInterval(outbox.pollInterval())
+            builder.pollInterval(outbox.pollInterval())
                     .takeoverAfter(outbox.takeoverAfter())
-                    .independentTopics(outbox.independentTopics())
-                    .start();
+                    .independentTopics(outbox.independentTopics());
+            return outbox.autoStartup() ? builder.start() : builder.build();
         });
         started = created;
         return created;
+    }
+
+    @Bean
+    @ConditionalOnProperty(OUTBOX_NAME)
+    OutboxLifecycle kafkaTxnOutboxLifecycle(@Qualifier(OUTBOX) Outbox outbox, ConfigurableApplicationContext context) {
+        return new OutboxLifecycle(outbox, context);
     }
 
     /** Each bean receives its own template, so that Spring can create the outbox and its tables before that bean. */
@@ -151,8 +158,11 @@ public final class DatabaseAutoConfiguration {
         @Bean
         @ConditionalOnEnabledHealthIndicator("kafkatxnoutbox")
         HealthIndicator kafkaTxnOutboxHealthIndicator(@Qualifier(OUTBOX) Outbox outbox) {
-            return () ->
-                    outbox.failure().map(Health::down).orElseGet(Health::up).build();
+            return () -> outbox.failure()
+                    .map(Health::down)
+                    .orElseGet(() ->
+                            outbox.isRunning() ? Health.up() : Health.unknown().withDetail("state", "STOPPED"))
+                    .build();
         }
     }
 }

@@ -70,6 +70,8 @@ public record KafkaTxnProperties(
      * @param takeoverAfter Time without progress after which another instance takes over the relay.
      * @param producerProperties Kafka properties that override spring.kafka.producer.
      * @param independentTopics Whether other topics continue while a topic is missing or rejects a record.
+     * @param autoStartup Whether the relay starts with the application. Otherwise records wait in the table for another
+     *     instance, or for start() of the Outbox bean.
      */
     public record Outbox(
             @Nullable String name,
@@ -79,7 +81,8 @@ public record KafkaTxnProperties(
             Duration takeoverAfter,
 
             @DefaultValue Map<String, String> producerProperties,
-            @DefaultValue("false") boolean independentTopics) {
+            @DefaultValue("false") boolean independentTopics,
+            @DefaultValue("true") boolean autoStartup) {
 
         /**
          * Creates the properties.
@@ -89,9 +92,28 @@ public record KafkaTxnProperties(
          * @param takeoverAfter the time without progress before a takeover
          * @param producerProperties the Kafka properties
          * @param independentTopics whether each topic has its own order
+         * @param autoStartup whether the relay starts with the application
          */
         @ConstructorBinding
         public Outbox {}
+
+        /**
+         * Creates the properties of an outbox whose relay starts with the application.
+         *
+         * @param name the name of the outbox, or null
+         * @param pollInterval the time between queries of an empty table
+         * @param takeoverAfter the time without progress before a takeover
+         * @param producerProperties the Kafka properties
+         * @param independentTopics whether each topic has its own order
+         */
+        public Outbox(
+                @Nullable String name,
+                Duration pollInterval,
+                Duration takeoverAfter,
+                Map<String, String> producerProperties,
+                boolean independentTopics) {
+            this(name, pollInterval, takeoverAfter, producerProperties, independentTopics, true);
+        }
 
         /**
          * Creates the properties of an outbox with one order across all topics.
