@@ -90,6 +90,12 @@
       <artifactId>opentelemetry-api</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Signatures loads each class of the starter, and one implements an interface of Hibernate. -->
+    <dependency>
+      <groupId>org.hibernate.orm</groupId>
+      <artifactId>hibernate-core</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-webmvc</artifactId>
@@ -191,6 +197,7 @@
             <dependency>*jackson.core</dependency>
             <dependency>io.micrometer:micrometer-tracing</dependency>
             <dependency>io.opentelemetry:opentelemetry-api</dependency>
+            <dependency>org.hibernate.orm:hibernate-core</dependency>
             <dependency>io.github.kafkatxn:kafka-txn-cluster</dependency>
             <dependency>io.github.kafkatxn:kafka-txn-cli</dependency>
             <dependency>org.junit.platform:junit-platform-launcher</dependency>

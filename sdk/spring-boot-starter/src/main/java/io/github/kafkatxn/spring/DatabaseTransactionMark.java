@@ -3,7 +3,6 @@ package io.github.kafkatxn.spring;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.PriorityOrdered;
@@ -16,21 +15,26 @@ import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
 
 /**
  * Marks a database transaction from its beginning until its commit. Spring itself still reports an active transaction
  * during {@code afterCommit}, when no commit follows. Only the thread of the transaction uses an instance.
  */
 final class DatabaseTransactionMark implements TransactionSynchronization, PriorityOrdered {
+    private static final boolean HAS_HIBERNATE =
+            ClassUtils.isPresent("org.hibernate.Session", DatabaseTransactionMark.class.getClassLoader());
+
     private final Object resourceKey;
     private final TransactionStatus status;
-    private final BooleanSupplier isActiveInJpa;
+    private final @Nullable EntityManagerHolder jpa;
     private boolean committed;
     private Runnable beforeSuspend = () -> {};
 
-    private DatabaseTransactionMark(DataSource dataSource, TransactionStatus status, BooleanSupplier isActiveInJpa) {
+    private DatabaseTransactionMark(
+            DataSource dataSource, TransactionStatus status, @Nullable EntityManagerHolder jpa) {
         this.status = status;
-        this.isActiveInJpa = isActiveInJpa;
+        this.jpa = jpa;
         this.resourceKey = TransactionManagers.resourceKey(dataSource);
     }
 
@@ -54,19 +58,18 @@ final class DatabaseTransactionMark implements TransactionSynchronization, Prior
                     && status.isNewTransaction()
                     && TransactionSynchronizationManager.isSynchronizationActive()) {
                 TransactionSynchronizationManager.registerSynchronization(
-                        new DatabaseTransactionMark(dataSource, status, activityInJpa()));
+                        new DatabaseTransactionMark(dataSource, status, entityManager()));
             }
         }
 
-        /** Hibernate calls its post-commit listeners before Spring calls {@code afterCommit}. */
-        private BooleanSupplier activityInJpa() {
+        private @Nullable EntityManagerHolder entityManager() {
             if (TransactionManagers.HAS_JPA
                     && manager instanceof JpaTransactionManager jpa
                     && TransactionSynchronizationManager.getResource(jpa.getResourceFactory())
                             instanceof EntityManagerHolder holder) {
-                return () -> holder.getEntityManager().getTransaction().isActive();
+                return holder;
             }
-            return () -> true;
+            return null;
         }
     }
 
@@ -80,16 +83,25 @@ final class DatabaseTransactionMark implements TransactionSynchronization, Prior
         return TransactionSynchronizationManager.getSynchronizations().stream()
                 .filter(DatabaseTransactionMark.class::isInstance)
                 .map(DatabaseTransactionMark.class::cast)
-                .filter(open -> !open.committed && open.resourceKey.equals(key) && open.isActiveInJpa.getAsBoolean())
+                .filter(open -> open.resourceKey.equals(key) && open.isActive())
                 .findFirst();
     }
 
+    /** Hibernate calls its post-commit listeners before Spring calls {@code afterCommit}. */
+    private boolean isActive() {
+        return !committed
+                && (jpa == null || jpa.getEntityManager().getTransaction().isActive());
+    }
+
     /**
-     * Writes changed JPA entities, which locks their rows. Does nothing in an entity listener, where JPA forbids it.
+     * Writes changed JPA entities, which locks their rows. JPA forbids a flush in an entity listener. There, this
+     * method writes only the changes that Hibernate has added to its JDBC batch.
      */
     void writeEntities() {
         if (TransactionManagers.HAS_JPA && !isCalledByJpaProvider()) {
             status.flush();
+        } else if (HAS_HIBERNATE && jpa != null) {
+            HibernateBatch.execute(jpa.getEntityManager());
         }
     }
 

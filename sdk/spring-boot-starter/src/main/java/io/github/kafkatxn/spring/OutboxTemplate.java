@@ -20,8 +20,10 @@ import org.springframework.jdbc.core.JdbcTemplate;
  * <p>Each flush checks all loaded entities. To change thousands of entities, load them in pages, and call
  * {@code flush()} and {@code clear()} of the {@code EntityManager} after each page.
  *
- * <p>In code that JPA calls, such as an entity listener or {@code Session.doWork}, {@code send} does not flush. The
- * records then have the order of the changes only if you lock the row before you call {@code send}.
+ * <p>In code that JPA calls, such as an entity listener or {@code Session.doWork}, {@code send} does not flush. It only
+ * executes Hibernate's current JDBC batch. So records from {@code @PostPersist}, {@code @PostUpdate} and
+ * {@code @PostRemove} have the order of the changes. In other such code, for example {@code @PreUpdate}, or with
+ * another JPA provider, they have that order only if you lock the row before you call {@code send}.
  *
  * <p>After the commit, for example in {@code afterCommit} or in a post-commit listener of Hibernate, {@code send}
  * throws an exception. <strong>In a {@code @TransactionalEventListener} with the default phase, Spring only logs this
