@@ -47,6 +47,9 @@ jobs:
             25
             ${{ matrix.java || 17 }}
           cache: maven
+      # .ci/run --all installs MySQL with it.
+      - uses: mamba-org/setup-micromamba@v2
+        if: matrix.name == 'all targets'
       - run: ${{ matrix.run }}
       - uses: actions/upload-artifact@v4
         if: failure()

@@ -27,6 +27,7 @@ jobs:
             echo "::error::The tag is $GITHUB_REF_NAME and pom.xml has $version. Both must name the same release."
             exit 1
           fi
+      - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run --all
       - uses: actions/upload-artifact@v4
         with:

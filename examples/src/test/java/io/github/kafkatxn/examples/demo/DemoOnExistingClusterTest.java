@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The demo on a cluster that it has not started. */
-@Tag("exhaustive")
+@Tag("nightly")
 class DemoOnExistingClusterTest extends DemoFixture {
 
     @Test

@@ -15,13 +15,13 @@ class DemoOnReferenceClusterTest extends DemoFixture {
     }
 
     @Test
-    @Tag("exhaustive")
+    @Tag("nightly")
     void aLoopIsExactlyOnce() {
         assertExactlyOnceOn("reference", "loop");
     }
 
     @Test
-    @Tag("exhaustive")
+    @Tag("nightly")
     void aShareGroupIsExactlyOnce() {
         String printed = run("share", "--brokers", "1", "--seconds", "1");
 

@@ -13,6 +13,7 @@ class DemoOnStartedKafkaTest extends DemoFixture {
     }
 
     @Test
+    @Tag("nightly")
     void aShareGroupIsExactlyOnceWithItsLedger() {
         assertExactlyOnceOn("apache", "share");
     }

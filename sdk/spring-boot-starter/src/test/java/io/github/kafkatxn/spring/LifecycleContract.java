@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -40,6 +41,7 @@ abstract class LifecycleContract {
     }
 
     @Test
+    @Tag("client-side")
     void aProcessorThatWasStartedByHandStartsAgainWithItsContext() {
         shop.application(shop.pay)
                 .withPropertyValues("kafka-txn.processors.payments.auto-startup=false")
@@ -61,6 +63,7 @@ abstract class LifecycleContract {
     }
 
     @Test
+    @Tag("client-side")
     void aRestartedContextContinuesWithTheSameMeters() {
         MeterRegistry meters = new SimpleMeterRegistry();
         shop.application(shop.pay).withBean(MeterRegistry.class, () -> meters).run(context -> {
@@ -84,6 +87,7 @@ abstract class LifecycleContract {
     }
 
     @Test
+    @Tag("client-side")
     void aRestartStartsNoProcessorAfterTheShutdownHasBegun() {
         CountDownLatch transforming = new CountDownLatch(1);
         CountDownLatch closing = new CountDownLatch(1);
@@ -136,6 +140,7 @@ abstract class LifecycleContract {
     }
 
     @Test
+    @Tag("client-side")
     void aFailedProcessorIsDownUntilItsRestart() {
         AtomicBoolean broken = new AtomicBoolean(true);
         shop.application(failsWhile(broken, new RejectedRecordException("unknown currency")))
@@ -157,6 +162,7 @@ abstract class LifecycleContract {
     }
 
     @Test
+    @Tag("client-side")
     void healthShowsAnOutageAndStaysUp() {
         AtomicBoolean broken = new AtomicBoolean(true);
         shop.application(
@@ -185,6 +191,7 @@ abstract class LifecycleContract {
 
     /** The second partition has a committed offset and no new records, so it must not add to the lag. */
     @Test
+    @Tag("client-side")
     void aPausedProcessorKeepsItsPartitionsAndReportsItsLag() {
         Topic<String, String> quiet = shop.topic("quiet");
         shop.create(quiet);
@@ -279,6 +286,7 @@ abstract class LifecycleContract {
     }
 
     @Test
+    @Tag("client-side")
     void outageExceptionsKeepThePredicateOfTheDefinition() {
         ProcessorDefinition closed = failsWhile(new AtomicBoolean(true), new IllegalStateException("closed"));
         shop.application(processor -> closed.define(processor.outage(IllegalStateException.class::isInstance)))

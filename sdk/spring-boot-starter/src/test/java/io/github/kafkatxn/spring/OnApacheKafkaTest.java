@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the contracts on one broker of Apache Kafka with TLS. The user worker trusts the broker through an SSL bundle.
  */
 @Tag("exhaustive")
+@Tag("apache")
 class OnApacheKafkaTest extends SecuredClusterContract {
     private static final String PASSWORD = "secret";
 

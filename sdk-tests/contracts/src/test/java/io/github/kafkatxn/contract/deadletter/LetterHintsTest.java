@@ -15,7 +15,7 @@ class LetterHintsTest {
     class OnReferenceCluster extends LetterHintsContract {}
 
     @Nested
-    @Tag("exhaustive")
+    @Tag("nightly")
     @OnCluster(APACHE_KAFKA)
     class OnApacheKafka extends LetterHintsContract {}
 }

@@ -14,7 +14,7 @@ class ApplicationCodeTest {
     class OnReferenceCluster extends ApplicationCodeContract {}
 
     @Nested
-    @Tag("exhaustive")
+    @Tag("nightly")
     @OnCluster(APACHE_KAFKA)
     class OnApacheKafka extends ApplicationCodeContract {}
 }

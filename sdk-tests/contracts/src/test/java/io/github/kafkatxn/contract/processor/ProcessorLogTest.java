@@ -14,7 +14,7 @@ class ProcessorLogTest {
     class OnReferenceCluster extends ProcessorLogContract {}
 
     @Nested
-    @Tag("exhaustive")
+    @Tag("nightly")
     @OnCluster(APACHE_KAFKA)
     class OnApacheKafka extends ProcessorLogContract {}
 }

@@ -3,6 +3,7 @@ package io.github.kafkatxn.contract.producer;
 import io.github.kafkatxn.contract.pool.PoolContract;
 import io.github.kafkatxn.contract.support.OnCluster;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Runs all contracts of the producer that need no special broker settings on one target.
@@ -18,6 +19,7 @@ public abstract class ProducerContracts {
     class Fencing extends FencingContract {}
 
     @Nested
+    @Tag("client-side")
     class Usage extends ProducerUsageContract {}
 
     @Nested
@@ -36,6 +38,7 @@ public abstract class ProducerContracts {
     class Delivery extends DeliveryContract {}
 
     @Nested
+    @Tag("client-side")
     class Callback extends CallbackContract {}
 
     @Nested

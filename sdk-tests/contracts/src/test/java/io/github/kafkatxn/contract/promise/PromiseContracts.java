@@ -2,6 +2,7 @@ package io.github.kafkatxn.contract.promise;
 
 import io.github.kafkatxn.contract.support.OnCluster;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 
 /** Runs the promises that need no scripted fault on one target. A subclass chooses it with {@link OnCluster}. */
 public abstract class PromiseContracts {
@@ -19,6 +20,7 @@ public abstract class PromiseContracts {
     class Members extends MembersContract {}
 
     @Nested
+    @Tag("client-side")
     class Backlog extends BacklogContract {}
 
     @Nested
@@ -28,5 +30,6 @@ public abstract class PromiseContracts {
     class OtherSystem extends OtherSystemContract {}
 
     @Nested
+    @Tag("client-side")
     class IntendedDifferences extends IntendedDifferencesContract {}
 }

@@ -8,5 +8,6 @@ import org.junit.jupiter.api.Tag;
 
 /** The producer's contracts on Apache Kafka with {@code transaction.version} 2. */
 @Tag("exhaustive")
+@Tag("apache")
 @OnCluster(APACHE_KAFKA)
 class ProducerOnApacheKafkaVersion2Test extends ProducerContracts {}

@@ -8,5 +8,6 @@ import org.junit.jupiter.api.Tag;
 
 /** The promises of processors and loops on Apache Kafka with {@code transaction.version} 2. */
 @Tag("exhaustive")
+@Tag("apache")
 @OnCluster(APACHE_KAFKA)
 class PromisesOnApacheKafkaVersion2Test extends PromiseContracts {}
