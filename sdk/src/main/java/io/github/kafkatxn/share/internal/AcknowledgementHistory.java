@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 
 /**
@@ -104,10 +105,12 @@ public final class AcknowledgementHistory {
         /** The acknowledgements that the client creates itself, such as gaps, do not count. */
         private final boolean empty;
 
+        private final boolean onlyReleases;
         private final long accepts;
 
         private TakenSet(Map<RecordPosition, Acknowledgement> acknowledgements) {
             empty = acknowledgements.isEmpty();
+            onlyReleases = acknowledgements.values().stream().allMatch(each -> each.type() == AcknowledgeType.RELEASE);
             accepts = acknowledgements.values().stream()
                     .filter(each -> each.type() == AcknowledgeType.ACCEPT)
                     .count();
@@ -121,25 +124,27 @@ public final class AcknowledgementHistory {
                 receivers.removeIf(TransactionTrace::hasFailed);
                 receivers.add(transaction);
                 // The outputs may follow their acknowledgements.
-                return checkVoidAccepts(transaction, Long.MAX_VALUE);
+                return checkVoidAccepts(transaction, origin -> true);
             }
         }
 
         /** {@return the refusal, if the transaction must not commit this set} Call it on the owner thread. */
         public Optional<Refusal> checkCommit(TransactionTrace transaction) {
             synchronized (AcknowledgementHistory.this) {
-                return empty ? checkEarlierSets() : checkVoidAccepts(transaction, transaction.records());
+                return empty || (onlyReleases && transaction.records() > 0)
+                        ? checkEarlierSets()
+                        : checkVoidAccepts(transaction, origin -> hasOutputsOf(origin, transaction));
             }
         }
 
-        private Optional<Refusal> checkVoidAccepts(TransactionTrace transaction, long records) {
+        private Optional<Refusal> checkVoidAccepts(TransactionTrace transaction, Predicate<Origin> hasOutputs) {
             Map<RecordPosition, Acknowledgement> foreign = new HashMap<>(voidAccepts);
             // A thread can have open transactions of several producers. The receiver is the one with the outputs.
             foreign.values().removeIf(accept -> accept.wasMadeIn(transaction));
             if (foreign.values().stream()
                     .flatMap(accept -> accept.origins().stream())
                     .filter(origin -> origin.transaction.hasFailed())
-                    .allMatch(origin -> isPureRepeat(origin, records))) {
+                    .allMatch(origin -> origin.changes == changes && hasOutputs.test(origin))) {
                 return Optional.empty();
             }
             return Optional.of(new Refusal(
@@ -150,10 +155,9 @@ public final class AcknowledgementHistory {
                             + " them with RELEASE."));
         }
 
-        private boolean isPureRepeat(Origin origin, long records) {
-            return origin.changes == changes
-                    && records >= origin.transaction.records()
-                    && (!origin.acceptsFirst || records >= accepts);
+        private boolean hasOutputsOf(Origin origin, TransactionTrace repeat) {
+            return repeat.hasAsManyRecordsAs(origin.transaction)
+                    && (!origin.acceptsFirst || repeat.records() >= accepts);
         }
 
         private Optional<Refusal> checkEarlierSets() {
@@ -166,7 +170,8 @@ public final class AcknowledgementHistory {
                 return Optional.empty();
             }
             return Optional.of(new Refusal(
-                    "the acknowledgements are empty, because those of " + RecordPosition.describe(missing)
+                    "the acknowledgements " + (empty ? "are empty" : "only release records") + ", because those of "
+                            + RecordPosition.describe(missing)
                             + " were taken for a transaction that has ended without a confirmed commit."
                             + " The outputs of these records could be committed twice.",
                     "abort the transaction, and call takeBack of the share consumer with the earlier acknowledgements,"

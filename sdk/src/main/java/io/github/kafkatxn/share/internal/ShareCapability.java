@@ -84,7 +84,8 @@ public final class ShareCapability {
                 ShareGroupCorrection.warnOfUnsafeReading(
                         admin,
                         groupId,
-                        "use kafka-configs.sh --alter --group " + groupId + " --add-config",
+                        "use kafka-configs.sh --alter --group " + groupId
+                                + " --add-config NAME=VALUE --bootstrap-server SERVERS",
                         LOG,
                         deadline);
             }

@@ -1,6 +1,8 @@
 package io.github.kafkatxn.share.internal;
 
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -19,7 +21,7 @@ public final class TransactionTrace {
 
     private final List<TransactionTrace> openOfOwner = OPEN.get();
     private final AtomicLong lastFailureOfOwner = LAST_FAILURE.get();
-    private final AtomicLong records = new AtomicLong();
+    private final Map<String, AtomicLong> recordsByTopic = new ConcurrentHashMap<>();
     private volatile boolean committed;
     private volatile boolean ended;
 
@@ -49,8 +51,8 @@ public final class TransactionTrace {
     }
 
     /** Counts a record of the application, even if the transaction rejects it. */
-    public void countRecord() {
-        records.incrementAndGet();
+    public void countRecord(String topic) {
+        recordsByTopic.computeIfAbsent(topic, name -> new AtomicLong()).incrementAndGet();
     }
 
     /** The coordinator has confirmed the commit. Call this before {@link #end()}. */
@@ -67,7 +69,17 @@ public final class TransactionTrace {
     }
 
     long records() {
-        return records.get();
+        return recordsByTopic.values().stream().mapToLong(AtomicLong::get).sum();
+    }
+
+    /** Compares each topic, because a dead letter does not replace an output. */
+    boolean hasAsManyRecordsAs(TransactionTrace other) {
+        return other.recordsByTopic.keySet().stream().allMatch(topic -> records(topic) >= other.records(topic));
+    }
+
+    private long records(String topic) {
+        AtomicLong count = recordsByTopic.get(topic);
+        return count == null ? 0 : count.get();
     }
 
     boolean hasEnded() {

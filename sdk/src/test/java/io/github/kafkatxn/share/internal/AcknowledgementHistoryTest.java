@@ -7,6 +7,7 @@ import io.github.kafkatxn.share.internal.AcknowledgementHistory.TakenSet;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -16,6 +17,31 @@ class AcknowledgementHistoryTest {
     @AfterEach
     void endTransactions() {
         TransactionTrace.openOnThisThread().forEach(TransactionTrace::end);
+    }
+
+    @Test
+    void deadLettersMakeNoRepeat() {
+        TransactionTrace first = begin(1);
+        accept(0);
+        history.acknowledged(new RecordPosition("jobs", 0, 1), AcknowledgeType.REJECT);
+        first.end();
+        TransactionTrace second = begin(0);
+        second.countRecord("jobs-dead");
+
+        assertThat(commits(take(0, 1), second)).isFalse();
+    }
+
+    @Test
+    void aReleaseDoesNotReplaceTheAcknowledgementsOfRepeatedOutputs() {
+        TransactionTrace first = begin(1);
+        accept(0);
+        take(0);
+        first.end();
+        history.acknowledged(new RecordPosition("jobs", 0, 1), AcknowledgeType.RELEASE);
+        TakenSet release = take(1);
+
+        assertThat(commits(release, begin(1))).isFalse();
+        assertThat(commits(release, begin(0))).isTrue();
     }
 
     @Test
@@ -112,7 +138,7 @@ class AcknowledgementHistoryTest {
         TransactionTrace transaction = new TransactionTrace();
         transaction.begin();
         for (int i = 0; i < records; i++) {
-            transaction.countRecord();
+            transaction.countRecord("results");
         }
         return transaction;
     }
