@@ -22,7 +22,7 @@ import org.apache.kafka.common.Metric;
  */
 final class LateRequests {
     static final String REASON =
-            "A connection was lost during the previous transaction, and a request has had no response."
+            "A connection was lost during the previous transaction, and this producer has an unanswered request."
                     + " That request could end the next transaction, because the cluster's transaction.version is below 2.";
 
     /** Each close makes the client request metadata. A healthy broker answers within this time. */

@@ -41,9 +41,10 @@ import org.jspecify.annotations.Nullable;
  *       timeout.
  *   <li>{@code request.timeout.ms}: half of {@code delivery.timeout.ms}, at most 15 s.
  *   <li>{@code max.block.ms}: 10 s, at most the call timeout. A send waits at most this long for metadata or memory.
+ *       Offsets and share acknowledgements also wait at most this long for their response. An init, a commit or an
+ *       abort is repeated after this time.
  *   <li>{@code socket.connection.setup.timeout.ms}: half of {@code max.block.ms}, from 2 s to 10 s, so that a call can
- *       also try the next address of a broker. It doubles after each failed attempt. Offsets and share acknowledgements
- *       also wait at most this long for their response. An init, a commit or an abort is repeated after this time.
+ *       also try the next address of a broker. It doubles after each failed attempt.
  *   <li>{@code sasl.login.connect.timeout.ms} and {@code sasl.login.read.timeout.ms}: 10 s, if
  *       {@code sasl.oauthbearer.token.endpoint.url} is set.
  * </ul>
@@ -71,11 +72,13 @@ public final class ProducerSettings {
     private final RetryConfig retry;
     private final List<TransactionListener> listeners;
     final Hooks hooks;
+    final ClusterChanges clusterChanges;
 
     private ProducerSettings(Builder builder, String givenId) {
         Map<String, Object> withId = new HashMap<>(builder.properties);
         withId.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, givenId);
         this.lastValues = builder.lastValues;
+        this.clusterChanges = builder.clusterChanges;
         Map<String, Object> resolved = lastValues.resolve(withId);
         long block = Timeouts.millis(resolved, ProducerConfig.MAX_BLOCK_MS_CONFIG);
         this.givenCallTimeout = builder.callTimeout;
@@ -105,6 +108,7 @@ public final class ProducerSettings {
         Builder builder = new Builder();
         builder.properties.putAll(given);
         builder.lastValues = lastValues;
+        builder.clusterChanges = clusterChanges;
         builder.transactionalId = transactionalId;
         builder.callTimeout = givenCallTimeout;
         builder.closeTimeout = closeTimeout;
@@ -197,6 +201,7 @@ public final class ProducerSettings {
         private final Set<TransactionListener> listeners = new LinkedHashSet<>();
         private final Set<RecordHook> hooks = new LinkedHashSet<>();
         private LastValues lastValues = new LastValues();
+        private ClusterChanges clusterChanges = new ClusterChanges();
         private @Nullable String transactionalId;
         private @Nullable Duration callTimeout;
         private Duration closeTimeout = Duration.ofSeconds(10);
