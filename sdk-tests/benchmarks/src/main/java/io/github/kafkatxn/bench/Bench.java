@@ -34,7 +34,9 @@ final class Bench {
             late-commit      a commit has no response for 65 s, 6 minutes
             aborted-offsets  a transaction follows an abort, 1 minute; -Dbench.jvm=-Dbench.client=JAR replaces kafka-clients
             pool       compares TransactionPool with one shared producer, for 64 threads, 1 minute
-            jdbc       compares JdbcTransform with the same updates of PostgreSQL without Kafka, 2 minutes
+            jdbc       measures JdbcTransform on PostgreSQL. Name a part of it to run only that:
+                       updates     beside the same updates without Kafka, 2 minutes
+                       bad-values  one partition with 1 % of values that violate a constraint, beside none, 2 minutes
             send       compares Transaction.send with KafkaProducer.send
             offsets    compares Transaction.sendOffsetsToTransaction with that of KafkaProducer
             classify   measures how long it takes to classify an error
@@ -65,7 +67,7 @@ final class Bench {
             "capacity");
 
     private static final Map<String, List<String>> PARTS =
-            Map.of("frontier", CopyBenchmark.PARTS, "shapes", ShapesBenchmark.PARTS);
+            Map.of("frontier", CopyBenchmark.PARTS, "shapes", ShapesBenchmark.PARTS, "jdbc", JdbcBenchmark.PARTS);
 
     private Bench() {}
 
@@ -88,6 +90,10 @@ final class Bench {
                         new CopyBenchmark(rounds, compare).run(clusters.of(1), named(CopyBenchmark.PARTS, names));
                     case "shapes" ->
                         new ShapesBenchmark(rounds, clusters, compare).run(named(ShapesBenchmark.PARTS, names));
+                    case "jdbc" -> {
+                        clusters.stop();
+                        JdbcBenchmark.run(rounds, named(JdbcBenchmark.PARTS, names));
+                    }
                     default -> {
                         clusters.stop();
                         runAlone(benchmark, rounds);
@@ -107,7 +113,6 @@ final class Bench {
             case "late-commit" -> LateCommitBenchmark.run();
             case "aborted-offsets" -> AbortedOffsetsBenchmark.run();
             case "pool" -> new PoolBenchmark(rounds).run();
-            case "jdbc" -> JdbcBenchmark.run(rounds);
             case "send" -> new SendBenchmark(rounds * 5).run();
             case "offsets" -> new OffsetsBenchmark(rounds).run();
             case "classify" -> new ClassifyBenchmark(rounds).run();

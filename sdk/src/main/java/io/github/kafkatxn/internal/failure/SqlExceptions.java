@@ -23,6 +23,11 @@ public final class SqlExceptions {
         return isSql(exception) && SqlFailures.isOutage((SQLException) exception);
     }
 
+    /** {@return whether a value does not fit its column, or violates {@code NOT NULL} or {@code CHECK}} */
+    public static boolean isBadValue(Throwable exception) {
+        return isSql(exception) && SqlFailures.isBadValue((SQLException) exception);
+    }
+
     /** {@return whether a database has rejected a statement and closed the connection because of it} */
     public static boolean isInvalidAndClosesConnection(Throwable exception) {
         return isSql(exception) && SqlFailures.isInvalidAndClosesConnection((SQLException) exception);

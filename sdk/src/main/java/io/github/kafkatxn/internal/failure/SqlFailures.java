@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The failures of a database that a record does not cause. The methods ignore the causes of an exception. MySQL stands
- * for MariaDB too; both report many failures with a general SQL state, so only their error codes identify them.
+ * Tells which failures of a database a record causes. The methods ignore the causes of an exception. MySQL stands for
+ * MariaDB too; both report many failures with a general SQL state, so only their error codes identify them.
  *
  * <p>Servers translate their messages, so no rule may depend on their words. If a state of PostgreSQL has several
  * meanings, the {@link PostgresOrigin} decides.
@@ -105,7 +105,26 @@ public final class SqlFailures {
     /** The drivers of MySQL write these values of a double into the SQL text. The server quotes them as a column. */
     private static final Pattern NOT_A_NUMBER = Pattern.compile("'(NaN|Infinity)'");
 
+    private static final List<String> BAD_VALUE_STATES = List.of(
+            "22", // a data exception
+            "23502", // PostgreSQL and H2: NOT NULL
+            "23513", // H2: CHECK
+            "23514"); // PostgreSQL: CHECK
+
+    private static final Set<Integer> MYSQL_BAD_VALUE_CODES = Set.of(
+            1048, // NOT NULL
+            1364, // NOT NULL, for an omitted column
+            1366, // a value of the wrong type
+            3819, // CHECK
+            4025); // CHECK in MariaDB
+
     private SqlFailures() {}
+
+    /** {@return whether the database rejects a value itself} A foreign or duplicate key depends on other rows. */
+    static boolean isBadValue(SQLException e) {
+        return hasState(e, BAD_VALUE_STATES)
+                || (hasState(e, List.of("23000", "HY000")) && MYSQL_BAD_VALUE_CODES.contains(e.getErrorCode()));
+    }
 
     /** {@return whether the same statement can succeed later, perhaps after a migration} */
     static boolean isOutage(SQLException e) {

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.core;
 
+import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -15,19 +16,23 @@ final class RetryDelays {
     private boolean waitsLong = true;
     private boolean longWaitDidNotHelp;
 
-    Duration after(int failedAttempts, Duration shortest) {
+    /** The last delay was exact, so a dead letter after it does not show that a long wait is useless. */
+    private boolean exact;
+
+    Duration after(int failedAttempts, Verdict.TryAgain again) {
+        exact = again.exact();
         if (failedAttempts == 1) {
             waitsLong = !longWaitDidNotHelp;
-            return shortest;
+            return again.delay();
         }
-        return waitsLong ? Collections.max(List.of(shortest, LONG_WAIT)) : shortest;
+        return waitsLong && !exact ? Collections.max(List.of(again.delay(), LONG_WAIT)) : again.delay();
     }
 
     void finished(Result result) {
         if (!result.hasFailed()) {
             waitsLong = false;
             longWaitDidNotHelp = false;
-        } else {
+        } else if (!exact) {
             longWaitDidNotHelp |= waitsLong;
         }
     }
