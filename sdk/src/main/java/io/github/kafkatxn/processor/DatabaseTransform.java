@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor;
 
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.apache.kafka.common.TopicIdPartition;
@@ -86,6 +87,18 @@ public interface DatabaseTransform<K, V> {
     DatabaseTransaction<K, V> begin(String group, TopicIdPartition partition);
 
     /**
+     * Begins the transaction of one record that needs a stricter isolation level. The default ignores the level.
+     *
+     * @param group the consumer group
+     * @param partition the input partition
+     * @param isolation a result of {@link DatabaseTransaction#neededIsolation}
+     * @return the transaction, which the caller closes
+     */
+    default DatabaseTransaction<K, V> begin(String group, TopicIdPartition partition, int isolation) {
+        return begin(group, partition);
+    }
+
+    /**
      * Deletes stored outputs that are committed in Kafka. After any exception of this method, the processor continues,
      * and tries again later.
      *
@@ -124,6 +137,15 @@ public interface DatabaseTransform<K, V> {
 
         /** {@return whether the transaction should be committed before the next record} */
         boolean isFull();
+
+        /**
+         * {@return the isolation level for lack of which {@code transform} or {@code commit} has failed; empty by
+         * default} A higher number is stricter. The processor asks after {@link #close}, and repeats the last record
+         * alone with this level. The failure does not count as an attempt.
+         */
+        default OptionalInt neededIsolation() {
+            return OptionalInt.empty();
+        }
 
         /**
          * Stores the outputs and the position, and commits.

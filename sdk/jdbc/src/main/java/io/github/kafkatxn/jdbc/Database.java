@@ -164,9 +164,14 @@ public final class Database {
 
     /** {@return a new transaction, which the caller closes} */
     JdbcTransaction begin() throws SQLException {
+        return begin(JdbcTransaction.DEFAULT_ISOLATION);
+    }
+
+    /** The same with an isolation level. Only the transactions of a framework ask for one. */
+    JdbcTransaction begin(int isolation) throws SQLException {
         return ManagedDataSources.find(dataSource)
-                .orElse(() -> new ConnectionTransaction(dataSource))
-                .begin();
+                .orElse(level -> new ConnectionTransaction(dataSource))
+                .begin(isolation);
     }
 
     <T> T inTransaction(Sql.SqlFunction<Sql, T> work) throws SQLException {

@@ -210,10 +210,15 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
 
     @Override
     public DatabaseTransaction<K, V> begin(String group, TopicIdPartition partition) {
+        return begin(group, partition, JdbcTransaction.DEFAULT_ISOLATION);
+    }
+
+    @Override
+    public DatabaseTransaction<K, V> begin(String group, TopicIdPartition partition, int isolation) {
         PartitionRows rows = new PartitionRows(group, partition);
         try {
             while (true) {
-                var transaction = new PartitionTransaction<>(database, connect(), rows, handler, limit);
+                var transaction = new PartitionTransaction<>(database, connect(isolation), rows, handler, limit);
                 if (transaction.lockOrClose()) {
                     return transaction;
                 }
@@ -227,8 +232,12 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
     }
 
     private JdbcTransaction connect() {
+        return connect(JdbcTransaction.DEFAULT_ISOLATION);
+    }
+
+    private JdbcTransaction connect(int isolation) {
         try {
-            return database.begin();
+            return database.begin(isolation);
         } catch (ConfigException e) {
             throw e;
         } catch (SQLException | RuntimeException e) {

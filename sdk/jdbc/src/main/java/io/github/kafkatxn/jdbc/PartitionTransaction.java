@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import io.github.kafkatxn.internal.failure.IsolationNeededException;
 import io.github.kafkatxn.internal.failure.TransformConfigException;
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
@@ -8,6 +9,7 @@ import io.github.kafkatxn.processor.Outputs;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -106,6 +108,11 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         if (records > 1 && System.nanoTime() - start > BatchLimit.DEADLOCK_WAIT.toNanos()) {
             limit.conflict(rows.topic());
         }
+    }
+
+    @Override
+    public OptionalInt neededIsolation() {
+        return transaction.neededIsolation();
     }
 
     @Override
@@ -212,6 +219,10 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
 
     /** {@return the exception itself if a record may be its cause} */
     private Exception classify(Exception thrown) {
+        if (neededIsolation().isPresent() && !(thrown instanceof TransformConfigException)) {
+            // The transform may have replaced that exception with its own.
+            return new IsolationNeededException();
+        }
         if (SqlErrors.needsNewTransaction(thrown)) {
             return new TransformConfigException(
                     "The transform for " + rows.topic() + " runs a statement that the database"

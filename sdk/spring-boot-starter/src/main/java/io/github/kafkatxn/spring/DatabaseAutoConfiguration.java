@@ -65,6 +65,11 @@ public final class DatabaseAutoConfiguration {
         return new TransactionManagers.JpaTracker();
     }
 
+    @Bean
+    static IsolationInterceptor.Installer kafkaTxnIsolationInstaller() {
+        return new IsolationInterceptor.Installer();
+    }
+
     /** Not lazy, because a transform can use a data source without any bean of this class. */
     @Bean(REGISTRATION)
     @Lazy(false)

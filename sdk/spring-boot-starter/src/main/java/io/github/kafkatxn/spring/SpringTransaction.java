@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.Optional;
+import java.util.OptionalInt;
 import javax.sql.DataSource;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,7 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.InvalidIsolationLevelException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
@@ -33,6 +35,7 @@ final class SpringTransaction implements JdbcTransaction {
     private final ConnectionHolder holder;
     private final Connection connection;
     private final NetworkTimeout networkTimeout;
+    private final RecordIsolation isolation;
     private boolean committed;
     private @Nullable Exception failureAfterCommit;
 
@@ -45,12 +48,11 @@ final class SpringTransaction implements JdbcTransaction {
     /** The current record has called a method that runs outside of this transaction. */
     private boolean suspended;
 
-    SpringTransaction(PlatformTransactionManager manager, DataSource dataSource) throws SQLException {
+    SpringTransaction(PlatformTransactionManager manager, DataSource dataSource, IsolationLevels levels, int level)
+            throws SQLException {
         this.manager = manager;
         this.resourceKey = TransactionManagers.resourceKey(dataSource);
-        // A bean may create the tables during its own transaction. In H2 and MySQL, CREATE TABLE would commit that one.
-        this.status = manager.getTransaction(
-                new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW));
+        this.status = begin(manager, level);
         try {
             this.holder = activeHolder();
             this.connection = holder.getConnection();
@@ -67,11 +69,32 @@ final class SpringTransaction implements JdbcTransaction {
         }
         // Without this call, the holder would release the connection after each statement of a JdbcTemplate.
         holder.requested();
+        this.isolation = new RecordIsolation(
+                levels,
+                level,
+                connection,
+                () -> holder.equals(TransactionSynchronizationManager.getResource(resourceKey)));
+        isolation.bind();
         DatabaseTransactionMark.of(dataSource)
                 .ifPresent(open -> open.beforeSuspend(() -> {
+                    // A catch block must not commit a failure that has not happened.
+                    isolation.requireSufficient();
                     suspended = true;
                     requireOwnTransactionIfSuspended();
                 }));
+    }
+
+    private static TransactionStatus begin(PlatformTransactionManager manager, int level) {
+        // A bean may create the tables during its own transaction. In H2 and MySQL, CREATE TABLE would commit that one.
+        var definition = new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+        definition.setIsolationLevel(level);
+        try {
+            return manager.getTransaction(definition);
+        } catch (InvalidIsolationLevelException e) {
+            // RecordIsolation warns when the method runs.
+            definition.setIsolationLevel(TransactionDefinition.ISOLATION_DEFAULT);
+            return manager.getTransaction(definition);
+        }
     }
 
     private ConnectionHolder activeHolder() {
@@ -178,6 +201,7 @@ final class SpringTransaction implements JdbcTransaction {
     }
 
     private void requireNoIgnoredFailure() {
+        isolation.requireSufficient();
         requireOwnTransactionIfSuspended();
         if (status.isRollbackOnly() || holder.isRollbackOnly()) {
             throw new IllegalStateException("A @Transactional method has failed, and Spring has marked the transaction"
@@ -224,8 +248,14 @@ final class SpringTransaction implements JdbcTransaction {
     }
 
     @Override
+    public OptionalInt neededIsolation() {
+        return isolation.needed();
+    }
+
+    @Override
     public void runLast(Runnable statements) {
         if (!hasCallbacks()) {
+            isolation.beginCommit();
             shared = false;
             statements.run();
             return;
@@ -234,6 +264,7 @@ final class SpringTransaction implements JdbcTransaction {
             @Override
             public void beforeCommit(boolean readOnly) {
                 writeEntities();
+                isolation.beginCommit();
                 shared = false;
                 statements.run();
             }
@@ -274,6 +305,7 @@ final class SpringTransaction implements JdbcTransaction {
 
     @Override
     public void close() throws SQLException {
+        isolation.unbind();
         shared = false;
         if (!status.isCompleted()) {
             checkConnection();

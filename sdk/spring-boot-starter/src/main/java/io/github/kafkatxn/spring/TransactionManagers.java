@@ -39,7 +39,7 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
 
     private static final Logger LOG = LoggerFactory.getLogger(TransactionManagers.class);
 
-    private record Managed(DataSource dataSource, PlatformTransactionManager manager) {}
+    private record Managed(DataSource dataSource, PlatformTransactionManager manager, IsolationLevels levels) {}
 
     private final ConfigurableListableBeanFactory beans;
     private final JpaTracker tracker;
@@ -87,7 +87,7 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
     /** The parameter has an interface type, so that the JVM can verify this class without JPA. */
     private static void add(List<Managed> found, @Nullable DataSource dataSource, PlatformTransactionManager manager) {
         if (dataSource != null) {
-            found.add(new Managed(dataSource, manager));
+            found.add(new Managed(dataSource, manager, new IsolationLevels()));
             DatabaseTransactionMark.track((AbstractPlatformTransactionManager) manager, dataSource);
         }
     }
@@ -177,7 +177,7 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
         return Stream.concat(tracker.created.stream(), all.stream())
                 .filter(each -> resourceKey(each.dataSource).equals(resourceKey(dataSource)))
                 .findFirst()
-                .map(found -> () -> new SpringTransaction(found.manager, dataSource));
+                .map(found -> level -> new SpringTransaction(found.manager, dataSource, found.levels, level));
     }
 
     /** {@return the key under which Spring binds the connection of a transaction to its thread} */

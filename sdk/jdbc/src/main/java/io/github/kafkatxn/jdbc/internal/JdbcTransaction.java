@@ -3,12 +3,15 @@ package io.github.kafkatxn.jdbc.internal;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * An open database transaction. The Spring Boot starter implements it with Spring's transaction manager. The thread
  * that begins the transaction makes all calls.
  */
 public interface JdbcTransaction extends AutoCloseable {
+    /** Stands for the isolation level that the connection has. */
+    int DEFAULT_ISOLATION = -1;
 
     /** {@return the connection of this transaction, without auto-commit} */
     Connection connection();
@@ -36,6 +39,14 @@ public interface JdbcTransaction extends AutoCloseable {
      */
     default boolean endRecord() {
         return true;
+    }
+
+    /**
+     * {@return the stricter isolation level that a method of the application has asked for} That method has not run, so
+     * the transaction must not commit. Also works after {@link #close}.
+     */
+    default OptionalInt neededIsolation() {
+        return OptionalInt.empty();
     }
 
     /**
@@ -74,8 +85,10 @@ public interface JdbcTransaction extends AutoCloseable {
         /**
          * {@return a new transaction, which the caller closes}
          *
+         * @param isolation {@link JdbcTransaction#DEFAULT_ISOLATION}, or a result of
+         *     {@link JdbcTransaction#neededIsolation}
          * @throws SQLException if the database is unavailable
          */
-        JdbcTransaction begin() throws SQLException;
+        JdbcTransaction begin(int isolation) throws SQLException;
     }
 }

@@ -11,6 +11,7 @@ import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -21,6 +22,7 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.config.ConfigException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that Kafka and the database agree on the position in an assigned partition. One worker at a time calls the
@@ -56,6 +58,9 @@ final class DatabasePartition {
     private long rejectedNumber = -1;
     private int rejections;
 
+    /** The levels that unfinished records have asked for, by {@link BufferedRecord#number()}. */
+    private final Map<Long, Integer> isolations = new HashMap<>();
+
     DatabasePartition(
             LaneContext lane,
             SharedCore.ForWorkers shared,
@@ -71,6 +76,18 @@ final class DatabasePartition {
         this.database = Objects.requireNonNull(
                 lane.settings.inputs.route(queue.partition.topic()).databaseTransform());
         this.id = new TopicIdPartition(topic.id, queue.partition);
+    }
+
+    /** {@return the isolation level of a record; null for the usual one} */
+    @Nullable
+    Integer isolation(BufferedRecord record) {
+        return isolations.get(record.number());
+    }
+
+    /** {@return false if the record has this level or a stricter one already} */
+    boolean raiseIsolation(BufferedRecord record, int level) {
+        Integer before = isolation(record);
+        return !isolations.merge(record.number(), level, Math::max).equals(before);
     }
 
     /** Counts that the application has rejected a record on a broken connection. Returns how often in a row. */
@@ -113,6 +130,7 @@ final class DatabasePartition {
     }
 
     void finished(BufferedRecord record) {
+        isolations.remove(record.number());
         firstApplied = Math.min(firstApplied, record.input.offset());
         nextNumber = record.number() + 1;
         next = record.input.offset() + 1;
