@@ -116,7 +116,11 @@ abstract class DatabaseContract extends StatementsContract {
                 .shutdownTimeout(Duration.ofMillis(100)));
         Shop.await(() -> committing.getCount() == 0);
         zombie.close();
-        DataSource observed = ObservedDataSource.of(shop.pool, step -> newOwnerLocks.countDown());
+        DataSource observed = ObservedDataSource.of(shop.pool, step -> {
+            if (ObservedDataSource.isCalledBy("lockOrClose")) {
+                newOwnerLocks.countDown();
+            }
+        });
         shop.start(shop.processor(shop.database(observed), shop::pay).consumerProperty("group.instance.id", "same"));
         shop.order("b");
         shop.assertPaid("a", "b");

@@ -125,7 +125,9 @@ class MovedTopicTest {
         shop.order(1, List.of("b"));
         AtomicBoolean applied = new AtomicBoolean();
         DataSource overtaken = ObservedDataSource.of(shop.pool, step -> {
-            if (step.equals("after rollback") && isInMoveCheck() && !applied.getAndSet(true)) {
+            if (step.equals("after rollback")
+                    && ObservedDataSource.isCalledBy("formerTopicIds")
+                    && !applied.getAndSet(true)) {
                 storePosition(shop.orders, currentId(), 1);
             }
         });
@@ -135,11 +137,6 @@ class MovedTopicTest {
         Shop.await(() -> processor.stopReason().isPresent() || !shop.applied().isEmpty());
         assertThat(processor.stopReason()).isEmpty();
         assertThat(applied).isTrue();
-    }
-
-    private static boolean isInMoveCheck() {
-        return StackWalker.getInstance()
-                .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("formerTopicIds")));
     }
 
     private ProcessorBuilder<?> processor(String reset) {

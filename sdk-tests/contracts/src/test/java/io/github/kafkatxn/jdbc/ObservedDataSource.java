@@ -23,6 +23,12 @@ final class ObservedDataSource {
         return observe(Connection.class, real, observer);
     }
 
+    /** {@return whether a method with this name has caused the current step} */
+    static boolean isCalledBy(String method) {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals(method)));
+    }
+
     private static <T> T observe(Class<T> type, Object real, Observer observer) {
         return type.cast(Proxy.newProxyInstance(
                 Observer.class.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
