@@ -167,10 +167,15 @@ abstract class ConnectionsContract {
         pool.setMaximumPoolSize(2);
         try (Connection first = pool.getConnection();
                 Connection second = pool.getConnection()) {
-            makeReadOnly(first);
-            makeReadOnly(second);
+            demote(first);
+            demote(second);
         }
         return pool;
+    }
+
+    /** Lets this session refuse writes, as a former primary does. */
+    void demote(Connection connection) throws SQLException {
+        makeReadOnly(connection);
     }
 
     private void makeReadOnly(Connection connection) throws SQLException {

@@ -3,7 +3,7 @@ package io.github.kafkatxn.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.junit.WithKafka;
-import java.io.IOException;
+import io.github.kafkatxn.mysql.MySqlServer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,18 +18,18 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The contracts that depend on the driver and the query planner of MariaDB. */
 @Tag("exhaustive")
-@EnabledIf(value = "hasServer", disabledReason = "needs mariadbd (Debian: mariadb-server-core)")
+@EnabledIf(value = "hasServer", disabledReason = MySqlServer.NO_MARIADB)
 class MariaDbServerTest {
     @AutoClose
-    private static MariaDb server;
+    private static MySqlServer server;
 
     static boolean hasServer() {
-        return MariaDb.program().isPresent();
+        return MySqlServer.hasMariaDb();
     }
 
     @BeforeAll
-    static void startServer(@TempDir Path folder) throws IOException {
-        server = new MariaDb(folder);
+    static void startServer(@TempDir Path folder) throws Exception {
+        server = MySqlServer.startMariaDb(folder);
     }
 
     @Nested

@@ -48,7 +48,7 @@ final class OutboxSchema {
         }
         List<String> others = new ArrayList<>();
         String found = database.inPlainTransaction(sql -> {
-            searched = currentSchema(sql.connection());
+            searched = currentSchema(sql);
             sql.query("SELECT 1 FROM #outbox WHERE 1 = 0", row -> true);
             List<String> own = schemaOfTable(sql);
             schemasWithTable(sql).stream()
@@ -93,12 +93,15 @@ final class OutboxSchema {
     /** Even a single table may belong to another application, or to a tenant whose schema the relay does not use. */
     private boolean isOnlyOwnTable(Sql sql, List<String> schemas) throws SQLException {
         String ofRelay = searched;
-        return schemas.equals(schemaOfTable(sql))
-                && (ofRelay == null || ofRelay.equals(currentSchema(sql.connection())));
+        return schemas.equals(schemaOfTable(sql)) && (ofRelay == null || ofRelay.equals(currentSchema(sql)));
     }
 
-    private static String currentSchema(Connection connection) throws SQLException {
-        return connection.getCatalog() + "." + connection.getSchema();
+    private static String currentSchema(Sql sql) throws SQLException {
+        // MySQL Connector/J does not notice a USE statement, so only the server knows.
+        return sql.isMySql()
+                ? sql.query("SELECT COALESCE(SCHEMA(), '')", row -> row.getString(1))
+                        .get(0)
+                : sql.connection().getCatalog() + "." + sql.connection().getSchema();
     }
 
     private synchronized String awaitPrefix() throws SQLException {
