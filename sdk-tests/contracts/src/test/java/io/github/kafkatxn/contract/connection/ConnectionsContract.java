@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
 import org.assertj.core.api.ThrowingConsumer;
@@ -140,6 +141,9 @@ abstract class ConnectionsContract extends KafkaFixture {
         withThreeBrokers(brokers -> {
             try (Services services = new Services(brokers.servers(), "localhost")) {
                 services.set("request.timeout.ms", 5_000);
+                // The plain clients do not recover from a timeout, so they must outlast the election of new leaders.
+                services.all.forEach(service ->
+                        service.timeouts.putAll(Map.of("transaction.timeout.ms", 180_000, "max.block.ms", 120_000)));
                 services.start();
                 services.commit(1);
                 brokers.freezeOne().accept(services.all);

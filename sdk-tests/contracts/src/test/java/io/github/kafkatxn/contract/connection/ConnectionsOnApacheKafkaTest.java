@@ -17,7 +17,11 @@ class ConnectionsOnApacheKafkaTest extends ConnectionsContract {
 
     @Override
     void withThreeBrokers(ThrowingConsumer<ThreeBrokers> test) {
-        try (ApacheKafka kafka = ApacheKafka.builder().brokers(3).quickStart().start()) {
+        try (ApacheKafka kafka = ApacheKafka.builder()
+                .brokers(3)
+                .brokerProperty("broker.session.timeout.ms", "9000")
+                .quickStart()
+                .start()) {
             test.accept(new ThreeBrokers(kafka.bootstrapServers(), services -> kafka.pause(3)));
         }
     }
