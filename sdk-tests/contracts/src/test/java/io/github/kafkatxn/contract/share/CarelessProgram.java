@@ -167,8 +167,10 @@ final class CarelessProgram implements AutoCloseable {
 
     private void process(List<Integer> offsets, Failure failure) {
         if (accepts == Accepts.BEFORE_TRANSACTION) {
-            acknowledge(offsets, ACCEPT);
-            acceptedInAdvance.addAll(offsets);
+            for (int job : offsets) { // The consumer can refuse a later job.
+                acknowledge(List.of(job), ACCEPT);
+                acceptedInAdvance.add(job);
+            }
             transact(List.copyOf(new TreeSet<>(acceptedInAdvance)), accepts, failure);
         } else {
             transact(offsets, accepts, failure);
