@@ -77,7 +77,7 @@ class PackagedToolIT {
     }
 
     @Test
-    @Tag("exhaustive")
+    @Tag("nightly")
     void aMillionLettersAreListedInASmallHeap() throws Exception {
         cluster.write(IntStream.range(0, 1_000_000).mapToObj(key -> Letters.letter(Integer.toString(key), "E")));
 
