@@ -45,13 +45,14 @@ final class Services implements AutoCloseable {
                 all.add(new Service(kind, servers, advertisedHost));
             }
         }
-        all.forEach(this::prepare);
+        int brokers = servers.split(",", -1).length;
+        all.forEach(service -> prepare(service, brokers));
     }
 
     /** With a committed offset, a service has no transaction before its first record. */
-    private void prepare(Service service) {
-        probe.createTopic(service.input, 1);
-        probe.createTopic(service.output, 1);
+    private void prepare(Service service, int replicas) {
+        probe.createTopic(service.input, 1, replicas);
+        probe.createTopic(service.output, 1, replicas);
         if (service.kind == ServiceKind.SHARE_PRODUCER) {
             probe.configure(
                     ConfigResource.Type.GROUP,

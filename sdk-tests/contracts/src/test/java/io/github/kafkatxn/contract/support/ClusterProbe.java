@@ -64,7 +64,11 @@ public final class ClusterProbe implements AutoCloseable {
 
     /** Creates a topic with one replica, waits until it is available, and returns its name. */
     public String createTopic(String topic, int partitions) {
-        NewTopic newTopic = new NewTopic(topic, partitions, (short) 1);
+        return createTopic(topic, partitions, 1);
+    }
+
+    public String createTopic(String topic, int partitions, int replicas) {
+        NewTopic newTopic = new NewTopic(topic, partitions, (short) replicas);
         eventually("topic " + topic).until(() -> create(newTopic));
         awaitLeaders(topic, partitions);
         return topic;
