@@ -26,6 +26,7 @@ final class Services implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofSeconds(150);
 
     final List<Service> all = new ArrayList<>();
+    private final Map<String, Object> direct;
     private final ClusterProbe probe;
     private final KafkaProducer<String, String> feeder;
     private final List<String> fed = new ArrayList<>();
@@ -33,8 +34,8 @@ final class Services implements AutoCloseable {
     private record Target(Map<String, Object> clientConfig, int transactionVersion) implements KafkaTarget {}
 
     Services(String servers, String advertisedHost) throws IOException {
-        Map<String, Object> direct = Map.of("bootstrap.servers", servers, "request.timeout.ms", 5_000);
-        probe = new ClusterProbe(new Target(direct, 2));
+        direct = Map.of("bootstrap.servers", servers, "request.timeout.ms", 5_000);
+        probe = newProbe();
         feeder = new KafkaProducer<>(direct, new StringSerializer(), new StringSerializer());
         Set<String> features = ClusterProbe.get(probe.admin().describeFeatures().featureMetadata())
                 .finalizedFeatures()
@@ -113,10 +114,18 @@ final class Services implements AutoCloseable {
 
     /** A failed transaction may have been committed without a response. */
     private boolean hasCommittedAll(Service service) {
-        return service.commits.get() >= fed.size()
-                || (!service.failures.isEmpty()
-                        && !probe.hasOpenTransaction(service.output)
-                        && probe.committedValues(service.output).size() >= fed.size());
+        if (service.failures.isEmpty()) {
+            return service.commits.get() >= fed.size();
+        }
+        try (ClusterProbe reader = newProbe()) {
+            return !reader.hasOpenTransaction(service.output)
+                    && reader.committedValues(service.output).size() >= fed.size();
+        }
+    }
+
+    /** An admin client keeps the leaders that it knows, and would wait for a frozen one. */
+    private ClusterProbe newProbe() {
+        return new ClusterProbe(new Target(direct, 2));
     }
 
     private void awaitEach(String what, Predicate<Service> condition) {
@@ -128,9 +137,11 @@ final class Services implements AutoCloseable {
     }
 
     void assertEachOnce() {
-        assertThat(all)
-                .allSatisfy(service ->
-                        assertThat(probe.committedValues(service.output)).isEqualTo(fed));
+        try (ClusterProbe reader = newProbe()) {
+            assertThat(all)
+                    .allSatisfy(service ->
+                            assertThat(reader.committedValues(service.output)).isEqualTo(fed));
+        }
     }
 
     /** Checks that no transaction has failed, and that each service still has its first producers. */
