@@ -5,7 +5,6 @@ import static io.github.kafkatxn.examples.ReadmeCode.PAYMENTS;
 import static io.github.kafkatxn.examples.ReadmeCode.toPayment;
 
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
-import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import java.time.Duration;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -25,20 +24,6 @@ final class MigrationCode {
 
     MigrationCode(KafkaTemplate<String, String> template) {
         this.template = template;
-    }
-
-    static void processor() {
-        try (var processor = ExactlyOnceProcessor.builder("localhost:9092", "payments")
-                .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
-                .deadLetterTopic("orders-dead")
-                .maxDeadLettersInARow(10)
-                .build()) {
-            StopReason reason = processor.run();
-            if (!reason.isRequested()) {
-                System.err.println(reason);
-                System.exit(1);
-            }
-        }
     }
 
     static ExactlyOnceProcessor topicPattern() {
