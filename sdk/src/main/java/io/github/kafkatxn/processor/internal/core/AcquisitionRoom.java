@@ -8,9 +8,9 @@ import java.util.List;
  * workers that slow or failed records leave idle. Quick records get their commit first, so that one transaction has a
  * whole acquisition.
  *
- * <p>The lane acquires nothing while as many records as workers wait for their commit, because the brokers are then slow
- * or unavailable. The same holds while a record waits for the ledger or for its turn to run alone, because a crash would
- * cost further records a delivery.
+ * <p>The lane acquires nothing while as many records as workers wait for their commit, because the brokers are then
+ * slow or unavailable. The same holds while a record waits for the ledger or for its turn to run alone, because a crash
+ * would cost further records a delivery.
  */
 final class AcquisitionRoom {
     /**
