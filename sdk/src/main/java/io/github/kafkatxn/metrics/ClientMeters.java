@@ -3,11 +3,14 @@ package io.github.kafkatxn.metrics;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.kafka.KafkaClientMetrics;
+import io.micrometer.core.instrument.util.NamedThreadFactory;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.MockProducer;
@@ -35,7 +38,7 @@ final class ClientMeters implements AutoCloseable {
     ClientMeters(MeterRegistry registry, Tags tags, ScheduledExecutorService scheduler) {
         this.registry = registry;
         this.scheduler = scheduler;
-        this.meters = new KafkaClientMetrics(new AllClients(), tags, scheduler, REFRESH);
+        this.meters = new KafkaClientMetrics(new AllClients(), tags, scheduler);
     }
 
     synchronized void add(String clientId, Supplier<Map<MetricName, ? extends Metric>> metrics) {
@@ -69,6 +72,18 @@ final class ClientMeters implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         meters.close();
+    }
+
+    /** Sets the interval of the refresh. Micrometer 1.15 has no parameter for it, and asks for one minute. */
+    static final class RefreshScheduler extends ScheduledThreadPoolExecutor {
+        RefreshScheduler() {
+            super(1, new NamedThreadFactory("kafka-txn-client-metrics"));
+        }
+
+        @Override
+        public ScheduledFuture<?> scheduleAtFixedRate(Runnable refresh, long delay, long period, TimeUnit unit) {
+            return super.scheduleAtFixedRate(refresh, REFRESH.toMillis(), REFRESH.toMillis(), TimeUnit.MILLISECONDS);
+        }
     }
 
     /**

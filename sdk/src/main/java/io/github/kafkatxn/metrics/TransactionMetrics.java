@@ -9,11 +9,9 @@ import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
-import io.micrometer.core.instrument.util.NamedThreadFactory;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Metric;
@@ -179,11 +177,7 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
      * @throws IllegalArgumentException if the registry already has these meters with these tags
      */
     public static TransactionMetrics create(MeterRegistry registry, Tags tags, Tags clientTags) {
-        return new TransactionMetrics(
-                registry,
-                tags,
-                clientTags,
-                Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("kafka-txn-client-metrics")));
+        return new TransactionMetrics(registry, tags, clientTags, new ClientMeters.RefreshScheduler());
     }
 
     @Override

@@ -81,6 +81,17 @@ class ClientMetersTest {
         assertThat(scheduler.isTerminated()).isTrue();
     }
 
+    @Test
+    void theNextRefreshIsDueWithinTenSeconds() {
+        var refreshes = new ClientMeters.RefreshScheduler();
+        try (var clients = new ClientMeters(registry, Tags.empty(), refreshes)) {
+            clients.add("one", lag("one", 7));
+
+            var next = (ScheduledFuture<?>) refreshes.getQueue().element();
+            assertThat(next.getDelay(TimeUnit.SECONDS)).isLessThanOrEqualTo(10);
+        }
+    }
+
     private Gauge lagOf(String clientId) {
         return registry.get(LAG).tag("client.id", clientId).gauge();
     }
