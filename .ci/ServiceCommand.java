@@ -4,12 +4,15 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /** Runs the command for the service as the README prints it. The working directory is a copy of the quickstart. */
 class ServiceCommand {
     private static final Path LOG = Path.of("service.log");
+    private static final String ORDER = "{\"from\": \"A-1\", \"to\": \"B-1\", \"cents\": 100}";
+    private static final String TOKEN = "a-secret-token";
 
     public static void main(String[] args) throws Exception {
         String command = Files.readAllLines(Path.of("README.md")).stream()
@@ -19,31 +22,50 @@ class ServiceCommand {
         var settings = ClusterSettings.builder().nodeProperty("auto.create.topics.enable", false);
         try (var kafka = ReferenceCluster.start(settings.build())) {
             kafka.createTopics("orders", "debits");
-            kafka.produce("orders", "order-1", "{\"from\": \"A-1\", \"to\": \"B-1\", \"cents\": 100}");
-            String properties = "bootstrap.servers=" + kafka.bootstrapServers() + "\nmonitoring.port=0\n";
+            kafka.produce("orders", "order-1", ORDER);
+            String properties = "bootstrap.servers=" + kafka.bootstrapServers() + "\nmonitoring.port=0\n"
+                    + "monitoring.token=" + TOKEN + "\n";
             Files.writeString(Path.of("service.properties"), properties, StandardOpenOption.APPEND);
-            Process service = new ProcessBuilder("bash", "-c", "exec " + command)
-                    .redirectErrorStream(true)
-                    .redirectOutput(LOG.toFile())
-                    .start();
+            Process service = start(command);
             try {
+                awaitOutput(service, "ERROR: .*topic credits does not exist"); // the preflight check
                 awaitOutput(service, "WARN.* org.apache.kafka.*credits");
-                awaitOutput(service, "WARN.* io.github.kafkatxn.*\\R.*topic credits does not exist");
+                awaitOutput(service, "WARN.* io.github.kafkatxn(?!.*preflight).*\\R.*topic credits does not exist");
                 kafka.createTopics("credits");
-                kafka.awaitLagZero("transfers", "orders");
-                require(kafka.records("credits").size() == 1, "has not booked the order once");
-                service.destroy();
-                require(service.waitFor(1, TimeUnit.MINUTES), "has not ended after SIGTERM");
+                awaitCreditsAndStop(service, kafka, 1);
+
+                kafka.produce("orders", "order-2", ORDER);
+                service = start(command.replace("service.properties", "'service.properties an-instance-name'"));
+                awaitCreditsAndStop(service, kafka, 2);
             } finally {
                 service.destroyForcibly();
             }
         }
-        System.out.println("The service has named its missing topic, booked the order, and stopped.");
+        System.out.println("The service has named its missing topic, booked the orders, and stopped.");
+    }
+
+    private static Process start(String command) throws Exception {
+        return new ProcessBuilder("bash", "-c", "exec " + command)
+                .redirectErrorStream(true)
+                .redirectOutput(LOG.toFile())
+                .start();
+    }
+
+    private static void awaitCreditsAndStop(Process service, ReferenceCluster kafka, int credits) throws Exception {
+        await(service, () -> kafka.records("credits").size() >= credits, "has not booked the order");
+        service.destroy();
+        require(service.waitFor(1, TimeUnit.MINUTES), "has not ended after SIGTERM");
+        require(kafka.records("credits").size() == credits, "has booked an order twice");
+        require(!output().contains(TOKEN), "has printed its token");
     }
 
     private static void awaitOutput(Process service, String regex) throws Exception {
-        for (int seconds = 0; !Pattern.compile(regex).matcher(output()).find(); seconds++) {
-            require(seconds < 120 && !service.waitFor(1, TimeUnit.SECONDS), "has not printed " + regex);
+        await(service, () -> Pattern.compile(regex).matcher(output()).find(), "has not printed " + regex);
+    }
+
+    private static void await(Process service, Callable<Boolean> condition, String otherwise) throws Exception {
+        for (int seconds = 0; !condition.call(); seconds++) {
+            require(seconds < 120 && !service.waitFor(1, TimeUnit.SECONDS), otherwise);
         }
     }
 

@@ -2,15 +2,17 @@ kafka-txn.processors.payments:
   group-id: payments # keeps the offsets if you rename the application or the bean
   dead-letter-topic: orders-dead
   max-dead-letters-in-a-row: 10
-  dead-letters:
-    replay-to-input-topics: true # if another group reads the orders, use replay-topic instead
+  replay-topic: payments-replays # other groups that read the orders do not see a replay
+  create-topics: true # for dead letters and replays, if they are missing
   output-topics: payments, notifications
 
 payments.limit-cents: 100000
 
 spring:
   application.name: payments
-  jackson.deserialization.accept-float-as-int: false # otherwise a request for 2.99 cents would order 2
+  jackson.deserialization:
+    accept-float-as-int: false # otherwise a request for 2.99 cents would order 2
+    fail-on-null-creator-properties: true # otherwise requests without a customer would use up the limit for dead letters
   kafka.producer.value-serializer: org.springframework.kafka.support.serializer.JacksonJsonSerializer
 
 management:

@@ -9,7 +9,7 @@ import org.apache.kafka.common.KafkaException;
 /** Reads the command line, and runs an application until Ctrl-C or SIGTERM. */
 final class Launcher {
     interface Application {
-        /** Processes records while {@code running} is true. Each instance has its own name, also after a restart. */
+        /** Processes records while {@code running} is true. A loop or a producer keeps its name after a restart. */
         void run(String servers, String instance, BooleanSupplier running) throws InterruptedException;
     }
 
@@ -21,7 +21,8 @@ final class Launcher {
             return;
         }
         if (!String.join(" ", args).matches("\\S+:\\d+( \\S+)?")) {
-            System.err.println("Arguments: HOST:PORT [INSTANCE]. Give each running instance its own name.");
+            System.err.println(
+                    "Arguments: HOST:PORT [INSTANCE]. Except for ProcessorApp, each instance needs its own name.");
             System.exit(2);
         }
         var running = new AtomicBoolean(true);

@@ -13,12 +13,11 @@ public final class ProcessorApp {
     private static final Topic<String, String> PAYMENTS = Topic.of("payments", Serdes::String, Serdes::String);
 
     public static void main(String[] args) throws InterruptedException {
-        Launcher.run(args, ProcessorApp::run);
+        Launcher.run(args, (servers, instance, running) -> run(servers, running)); // A processor needs no name.
     }
 
-    static void run(String servers, String instance, BooleanSupplier running) throws InterruptedException {
+    static void run(String servers, BooleanSupplier running) throws InterruptedException {
         try (var processor = ExactlyOnceProcessor.builder(servers, "payments")
-                .instance(instance)
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), "paid " + order.value()))
                 .deadLetterTopic("orders-dead")
                 .maxDeadLettersInARow(10)

@@ -1,6 +1,7 @@
 package quickstart.service;
 
 import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.processor.WaitReason;
@@ -12,15 +13,18 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 
-/** Serves {@code /health} and {@code /metrics} on a thread of its own. */
+/** Serves {@code /health} and {@code /metrics}. Each request has its own thread, so a slow one delays no other. */
 final class Monitoring implements AutoCloseable {
     private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
     private static final int BROKER_TIMEOUT_MS = 5_000;
 
+    private final ExecutorService threads = Executors.newCachedThreadPool();
     private final HttpServer server;
     private final Admin admin;
 
@@ -39,7 +43,12 @@ final class Monitoring implements AutoCloseable {
             List<String> problems = problems(status.get());
             respond(exchange, problems.isEmpty() ? 200 : 503, problems.isEmpty() ? "UP" : String.join("\n", problems));
         });
+        server.setExecutor(threads);
         server.start();
+    }
+
+    void add(String path, HttpHandler route) {
+        server.createContext(path, route);
     }
 
     /** Leaves out the text of a failure, because it can quote a record. */
@@ -73,7 +82,7 @@ final class Monitoring implements AutoCloseable {
                 .join();
     }
 
-    private static void respond(HttpExchange exchange, int status, String text) throws IOException {
+    static void respond(HttpExchange exchange, int status, String text) throws IOException {
         byte[] body = text.getBytes(StandardCharsets.UTF_8);
         try (exchange) {
             exchange.getResponseHeaders().set("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
@@ -90,5 +99,6 @@ final class Monitoring implements AutoCloseable {
     public void close() {
         admin.close(Duration.ZERO);
         server.stop(0);
+        threads.shutdownNow();
     }
 }

@@ -5,13 +5,12 @@ import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.Topic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.serialization.Serdes;
-import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Books each order as a debit and a credit. This is the part to replace with your own code. */
 final class Transfers {
-    record Order(@Nullable String from, @Nullable String to, long cents) {}
+    record Order(String from, String to, long cents) {}
 
     record Booking(String account, long cents) {}
 
@@ -23,16 +22,22 @@ final class Transfers {
 
     static void book(ConsumerRecord<String, Order> record, Outputs outputs) {
         Order order = record.value();
-        if (order == null || order.from() == null || order.to() == null || order.cents() <= 0) {
-            throw new RejectedRecordException("an order needs two accounts and a positive amount");
+        if (order == null || order.cents() <= 0) {
+            throw new RejectedRecordException("an order needs a positive amount");
         }
         outputs.send(DEBITS, order.from(), new Booking(order.from(), order.cents()));
         outputs.send(CREDITS, order.to(), new Booking(order.to(), order.cents()));
     }
 
+    /**
+     * The deserializer requires each field, because its failures count towards the limit for dead letters. A rejection
+     * has no limit: after a field was renamed, it would turn every order into a dead letter.
+     */
     private static <V> Topic<String, V> json(String name, Class<V> type) {
         JsonMapper mapper = JsonMapper.builder()
                 .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT) // otherwise 2.99 cents become 2
+                .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+                .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
                 .build();
         return Topic.of(
                 name,

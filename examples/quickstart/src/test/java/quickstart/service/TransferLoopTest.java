@@ -47,6 +47,8 @@ class TransferLoopTest {
         kafka.createTopics("orders");
         kafka.produce("orders", "order-1", "{\"from\": \"A-1\", \"to\": \"B-1\", \"cents\": 100}");
         kafka.produce("orders", "order-2", "no JSON");
+        kafka.produce("orders", "order-3", "{\"from\": \"A-3\", \"cents\": 300}");
+        kafka.produce("orders", "order-4", Services.ORDER);
         var properties = new Properties();
         properties.setProperty("bootstrap.servers", kafka.bootstrapServers());
         List<Boolean> successes = new ArrayList<>();
@@ -56,13 +58,31 @@ class TransferLoopTest {
         try {
             kafka.awaitLagZero("transfers", "orders");
         } finally {
-            running = false;
-            loop.wakeup();
-            ended.whenComplete((result, failure) -> loop.close()).join();
+            stop(ended);
         }
 
         assertTrue(successes.contains(true));
-        outputs.forEach(topic -> assertEquals(1, kafka.records(topic).size(), topic));
+        outputs.forEach(topic -> assertEquals(2, kafka.records(topic).size(), topic));
+    }
+
+    @Test
+    void aRenamedFieldIsUnhealthyAndCostsFewLetters(ReferenceCluster kafka) throws Exception {
+        RenamedField.createBacklog(kafka);
+        var properties = Services.properties(kafka);
+
+        open(properties, "0");
+        var ended = CompletableFuture.runAsync(() -> run(success -> {}));
+        try (var monitoring = new Monitoring(properties, loop::status, () -> "")) {
+            RenamedField.assertUnhealthyWithFewLetters(kafka, monitoring);
+        } finally {
+            stop(ended);
+        }
+    }
+
+    private void stop(CompletableFuture<Void> ended) {
+        running = false;
+        loop.wakeup();
+        ended.whenComplete((result, failure) -> loop.close()).join();
     }
 
     private void open(Properties properties, String instance) {

@@ -3,29 +3,28 @@ package quickstart.service;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static quickstart.service.Services.get;
+import static quickstart.service.Services.keys;
+import static quickstart.service.Services.start;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
-import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.deadletter.LetterFilter;
-import io.github.kafkatxn.processor.RecordTransform;
-import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Path;
+import io.github.kafkatxn.processor.PartitionStatus;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 @WithKafka
 class TransferServiceTest {
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
-
     @Test
     void eachOrderIsBookedOnceOrIsADeadLetter(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("orders", "debits", "credits");
@@ -42,9 +41,9 @@ class TransferServiceTest {
             kafka.produce("orders", "order-4", "{\"from\": \"A-4\", \"cents\": 400}");
             kafka.produce("orders", "order-5", "{\"from\": \"A-5\", \"to\": \"B-5\", \"cents\": 500}");
             kafka.awaitLagZero("transfers", "orders");
-            assertEquals("200 UP", get(service, "/health"));
+            assertEquals("200 UP", get(service.monitoring, "/health"));
             service.processor.close(); // The meters follow the commit.
-            assertTrue(get(service, "/metrics").contains("kafka_txn_dead_letters_records_total 2.0"));
+            assertTrue(get(service.monitoring, "/metrics").contains("kafka_txn_dead_letters_records_total 2.0"));
         }
 
         assertEquals(List.of("A-1", "A-2", "A-5"), keys(kafka, "debits"));
@@ -65,7 +64,8 @@ class TransferServiceTest {
             throw new IllegalStateException("a bug");
         })) {
             await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
-                assertEquals("503 orders-0 waits at offset 10: TOO_MANY_DEAD_LETTERS", get(broken, "/health"));
+                assertEquals(
+                        "503 orders-0 waits at offset 10: TOO_MANY_DEAD_LETTERS", get(broken.monitoring, "/health"));
                 assertEquals(10, kafka.records("orders-dead").size());
             });
         }
@@ -74,7 +74,7 @@ class TransferServiceTest {
             repaired.processor.deadLetters().build().replay(LetterFilter.all());
             await().atMost(Duration.ofMinutes(1))
                     .until(() -> keys(kafka, "debits").size() >= accounts.size());
-            assertEquals("200 UP", get(repaired, "/health"));
+            assertEquals("200 UP", get(repaired.monitoring, "/health"));
         }
 
         assertEquals(accounts, keys(kafka, "debits").stream().sorted().toList());
@@ -82,32 +82,62 @@ class TransferServiceTest {
     }
 
     @Test
+    void aRenamedFieldIsUnhealthyAndCostsFewLetters(ReferenceCluster kafka) throws Exception {
+        RenamedField.createBacklog(kafka);
+
+        try (var service = start(kafka, Transfers::book)) {
+            RenamedField.assertUnhealthyWithFewLetters(kafka, service.monitoring);
+        }
+    }
+
+    @Test
     void silentBrokersAreUnhealthy(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("orders", "debits", "credits");
         try (var service = start(kafka, Transfers::book)) {
             var silence = kafka.faults().onAny().everyTime().hold();
-            assertEquals("503 the brokers do not answer", get(service, "/health"));
+            assertEquals("503 the brokers do not answer", get(service.monitoring, "/health"));
             silence.remove();
         }
     }
 
-    private static TransferService start(ReferenceCluster kafka, RecordTransform<String, Transfers.Order> transform)
-            throws IOException {
-        var properties = PropertiesFile.read(Path.of("service.properties"));
-        properties.setProperty("bootstrap.servers", kafka.bootstrapServers());
-        properties.setProperty("monitoring.port", "0");
-        var service = new TransferService(properties, "0", transform);
-        service.processor.start();
-        return service;
+    @Test
+    void theMetersAnswerWhileAHealthCheckWaits(ReferenceCluster kafka) throws Exception {
+        var status = new CompletableFuture<List<PartitionStatus>>();
+        var waits = new AtomicBoolean();
+        Supplier<List<PartitionStatus>> slowStatus = () -> {
+            waits.set(true);
+            return status.join();
+        };
+        try (var monitoring = new Monitoring(Services.properties(kafka), slowStatus, () -> "meters")) {
+            var health = new FutureTask<>(() -> get(monitoring, "/health"));
+            new Thread(health).start();
+            try {
+                await().atMost(Duration.ofMinutes(1)).untilTrue(waits);
+                assertEquals("200 meters", get(monitoring, "/metrics"));
+            } finally {
+                status.complete(List.of());
+            }
+            assertEquals("200 UP", health.get());
+        }
     }
 
-    private static List<String> keys(ReferenceCluster kafka, String topic) {
-        return kafka.records(topic).stream().map(TopicRecord::key).toList();
-    }
+    @Test
+    void instancesWithTheSameSettingsShareTheOrders(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("orders:4", "debits", "credits");
+        var properties = Services.properties(kafka);
+        properties.setProperty("heartbeat.interval.ms", "200");
+        try (var first = new TransferService(properties, null, Transfers::book);
+                var second = new TransferService(properties, null, Transfers::book)) {
+            var processors = List.of(first.processor, second.processor);
+            processors.forEach(processor -> processor.start());
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() ->
+                            processors.stream().noneMatch(each -> each.status().isEmpty()));
+            IntStream.range(0, 40).forEach(n -> kafka.produce("orders", "order-" + n, Services.ORDER));
+            kafka.awaitLagZero("transfers", "orders");
 
-    private static String get(TransferService service, String path) throws Exception {
-        var uri = URI.create("http://localhost:" + service.monitoring.port() + path);
-        var response = HTTP.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString());
-        return response.statusCode() + " " + response.body();
+            processors.forEach(processor -> assertEquals(Optional.empty(), processor.stopReason()));
+        }
+        assertEquals(40, kafka.records("debits").size());
     }
 }

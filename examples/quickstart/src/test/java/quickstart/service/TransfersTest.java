@@ -1,14 +1,20 @@
 package quickstart.service;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.TransformTester;
 import io.github.kafkatxn.processor.TransformVerdict;
+import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import quickstart.service.Transfers.Booking;
 import quickstart.service.Transfers.Order;
+import tools.jackson.databind.exc.MismatchedInputException;
 
 /** Runs the transform and its serdes without a cluster. */
 class TransfersTest {
@@ -27,6 +33,28 @@ class TransfersTest {
         assertEquals(
                 new Booking("B-2", 250),
                 result.outputs(Transfers.CREDITS).get(0).value());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"from", "to", "cents"})
+    void theDeserializerRequiresEachField(String field) {
+        String renamed = Services.ORDER.replace(field, "other");
+        String empty = renamed.replace("}", ", \"" + field + "\": null}");
+        try (var serde = Transfers.ORDERS.newValueSerde()) {
+            for (String json : List.of(renamed, empty)) {
+                assertThrows(
+                        MismatchedInputException.class,
+                        () -> serde.deserializer().deserialize("orders", json.getBytes(UTF_8)),
+                        json);
+            }
+        }
+    }
+
+    @Test
+    void aNegativeAmountIsADeadLetter() {
+        var result = tester.process(Transfers.ORDERS, "order-1", new Order("A-1", "B-2", -250));
+
+        assertEquals(TransformVerdict.DEAD_LETTER, result.verdict());
     }
 
     @Test

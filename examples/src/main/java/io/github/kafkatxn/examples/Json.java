@@ -17,9 +17,7 @@ final class Json {
      *     character other than a tab or a line feed
      */
     static String object(List<String> columns, List<String> fields) {
-        if (fields.size() != columns.size()) {
-            throw new IllegalArgumentException(fields.size() + " fields, but " + columns.size() + " columns");
-        }
+        requireFieldForEachColumn(columns, fields);
         StringBuilder json = new StringBuilder("{");
         for (int i = 0; i < fields.size(); i++) {
             json.append(i == 0 ? "" : ",");
@@ -28,6 +26,12 @@ final class Json {
             value(json, fields.get(i));
         }
         return json.append('}').toString();
+    }
+
+    static void requireFieldForEachColumn(List<String> columns, List<String> fields) {
+        if (fields.size() != columns.size()) {
+            throw new IllegalArgumentException(fields.size() + " fields, but " + columns.size() + " columns");
+        }
     }
 
     private static void value(StringBuilder json, String field) {

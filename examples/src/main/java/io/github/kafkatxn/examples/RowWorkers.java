@@ -26,9 +26,9 @@ public final class RowWorkers {
             System.err.println("Arguments: BOOTSTRAP_SERVERS ROWS_TOPIC EVENTS_TOPIC DEAD_LETTER_TOPIC COLUMN...");
             System.exit(2);
         }
-        Topic<String, String> rows = Topic.of(args[1], Serdes::String, Serdes::String);
-        Topic<String, String> events = Topic.of(args[2], Serdes::String, Serdes::String);
         List<String> columns = List.of(args).subList(4, args.length);
+        Topic<String, String> rows = RowsToEvents.rows(args[1], columns);
+        Topic<String, String> events = Topic.of(args[2], Serdes::String, Serdes::String);
         try (var processor = ShareProcessor.builder(args[0], "row-workers")
                 .on(rows, new RowsToEvents(columns, events))
                 .deadLetterTopic(args[3])

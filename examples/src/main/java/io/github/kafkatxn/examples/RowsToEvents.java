@@ -10,7 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * An application to copy: reads rows of comma-separated values and writes each one as a JSON object, exactly once. The
@@ -36,6 +38,23 @@ public final class RowsToEvents implements RecordTransform<String, String> {
         this.events = events;
     }
 
+    /**
+     * The deserializer requires a field for each column, because its failures count towards the limit for dead letters.
+     * A rejection has no limit: with a wrong list of columns, it would turn every row into a dead letter.
+     */
+    static Topic<String, String> rows(String name, List<String> columns) {
+        Deserializer<String> checked = (topic, bytes) -> {
+            String row = new String(bytes, StandardCharsets.UTF_8);
+            Json.requireFieldForEachColumn(columns, fields(row, columns));
+            return row;
+        };
+        return Topic.of(name, Serdes::String, () -> Serdes.serdeFrom(new StringSerializer(), checked));
+    }
+
+    private static List<String> fields(String row, List<String> columns) {
+        return columns.size() == 1 ? List.of(row) : Csv.fields(row);
+    }
+
     @Override
     public void transform(ConsumerRecord<String, String> row, Outputs outputs) {
         outputs.send(events, event(row));
@@ -50,7 +69,7 @@ public final class RowsToEvents implements RecordTransform<String, String> {
      */
     public ProducerRecord<String, String> event(ConsumerRecord<String, String> row) {
         try {
-            List<String> fields = columns.size() == 1 ? List.of(row.value()) : Csv.fields(row.value());
+            List<String> fields = fields(row.value(), columns);
             var event = new ProducerRecord<>(events.name(), fields.get(0), Json.object(columns, fields));
             event.headers().add(ROW_HEADER, String.valueOf(row.key()).getBytes(StandardCharsets.UTF_8));
             return event;
@@ -70,9 +89,9 @@ public final class RowsToEvents implements RecordTransform<String, String> {
             System.err.println("Arguments: BOOTSTRAP_SERVERS ROWS_TOPIC EVENTS_TOPIC DEAD_LETTER_TOPIC COLUMN...");
             System.exit(2);
         }
-        Topic<String, String> rows = Topic.of(args[1], Serdes::String, Serdes::String);
-        Topic<String, String> events = Topic.of(args[2], Serdes::String, Serdes::String);
         List<String> columns = List.of(args).subList(4, args.length);
+        Topic<String, String> rows = rows(args[1], columns);
+        Topic<String, String> events = Topic.of(args[2], Serdes::String, Serdes::String);
         try (var processor = ExactlyOnceProcessor.builder(args[0], "rows-to-events")
                 .on(rows, new RowsToEvents(columns, events))
                 .deadLetterTopic(args[3])

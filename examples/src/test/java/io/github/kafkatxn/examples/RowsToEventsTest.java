@@ -62,6 +62,20 @@ class RowsToEventsTest {
         assertThat(sent).isEmpty();
     }
 
+    @Test
+    void wrongColumnsFailInTheDeserializerWithoutARejection() {
+        try (var serde = RowsToEvents.rows("rows", List.of("a", "b")).newValueSerde()) {
+            var rows = serde.deserializer();
+            assertThat(rows.deserialize("rows", "x,y".getBytes(StandardCharsets.UTF_8)))
+                    .isEqualTo("x,y");
+            for (String row : List.of("x", "x,y,z", "x;y")) {
+                assertThatExceptionOfType(IllegalArgumentException.class)
+                        .isThrownBy(() -> rows.deserialize("rows", row.getBytes(StandardCharsets.UTF_8)))
+                        .withMessageEndingWith("fields, but 2 columns");
+            }
+        }
+    }
+
     private void transform(List<String> columns, String key, String row) {
         new RowsToEvents(columns, EVENTS).transform(new ConsumerRecord<>("rows", 0, 0, key, row), new Outputs() {
             @Override

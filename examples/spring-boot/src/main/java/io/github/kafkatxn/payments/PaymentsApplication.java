@@ -27,14 +27,11 @@ public class PaymentsApplication {
         SpringApplication.run(PaymentsApplication.class, args);
     }
 
-    /** An order above the limit becomes a dead letter. Increase the limit, and send the dead letters back. */
+    /** An order above the limit becomes a dead letter. Increase the limit, and replay the dead letters. */
     @Bean
     ProcessorDefinition payments(@Value("${payments.limit-cents}") long limit) {
         return processor -> processor.on(ORDERS, (record, outputs) -> {
             Order order = record.value();
-            if (order.customer() == null) {
-                throw new RejectedRecordException("the order has no customer");
-            }
             if (order.cents() < 1 || order.cents() > limit) {
                 throw new RejectedRecordException("cents=" + order.cents() + " must be from 1 to " + limit);
             }
@@ -43,9 +40,15 @@ public class PaymentsApplication {
         });
     }
 
+    /**
+     * The deserializer requires each field, because its failures count towards the limit for dead letters. A rejection
+     * has no limit: after a field was renamed, it would turn every order into a dead letter.
+     */
     private static <V> Topic<String, V> json(String name, Class<V> type) {
         JsonMapper mapper = JsonMapper.builder()
                 .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT) // otherwise 2.99 cents become 2
+                .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+                .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
                 .build();
         return Topic.of(name, Serdes::String, () -> new JacksonJsonSerde<V>(type, mapper).ignoreTypeHeaders());
     }

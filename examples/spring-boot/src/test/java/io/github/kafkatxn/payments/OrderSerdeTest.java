@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.kafkatxn.payments.PaymentsApplication.Order;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.exc.MismatchedInputException;
 
 class OrderSerdeTest {
     @Test
@@ -18,11 +21,25 @@ class OrderSerdeTest {
         assertThatThrownBy(() -> read("2.99")).rootCause().hasMessageContaining("2.99");
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{\"payer\": \"ada\", \"cents\": 1}",
+                "{\"customer\": null, \"cents\": 1}",
+                "{\"customer\": \"ada\", \"amount\": 1}",
+                "{\"customer\": \"ada\", \"cents\": null}"
+            })
+    void eachFieldIsRequired(String json) {
+        assertThatThrownBy(() -> deserialize(json)).hasRootCauseInstanceOf(MismatchedInputException.class);
+    }
+
     private static Order read(String cents) {
-        byte[] json =
-                ("{\"customer\": \"ada\", \"note\": 1, \"cents\": " + cents + "}").getBytes(StandardCharsets.UTF_8);
+        return deserialize("{\"customer\": \"ada\", \"note\": 1, \"cents\": " + cents + "}");
+    }
+
+    private static Order deserialize(String json) {
         try (var serde = PaymentsApplication.ORDERS.newValueSerde()) {
-            return serde.deserializer().deserialize("orders", json);
+            return serde.deserializer().deserialize("orders", json.getBytes(StandardCharsets.UTF_8));
         }
     }
 }

@@ -95,6 +95,13 @@ abstract class PaymentsContract {
     }
 
     @Test
+    void aRequestWithoutACustomerIsRefused() throws Exception {
+        var response = post(uri("local.server.port", "/orders"), "{\"cents\":250}");
+
+        assertThat(response.statusCode()).isEqualTo(400);
+    }
+
+    @Test
     void aDeadLetterIsListedAndSentBackOnce() throws Exception {
         order("large", "{\"customer\":\"bob\",\"cents\":100001}");
         eventually()
@@ -112,7 +119,10 @@ abstract class PaymentsContract {
             assertThat(control("resume").body()).contains("RUNNING");
         }
 
-        eventually().untilAsserted(() -> assertThat(values("orders", "large")).hasSize(2));
+        eventually()
+                .untilAsserted(() -> assertThat(values("orders-dead", "large")).hasSize(2));
+        assertThat(values("payments-replays", "large")).hasSize(1);
+        assertThat(values("orders", "large")).hasSize(1);
     }
 
     @Test
@@ -141,7 +151,7 @@ abstract class PaymentsContract {
             assertThat(response.statusCode()).isEqualTo(409);
             assertThat(response.body()).contains("replayed only 1 of 2", "may have replayed the letter");
             eventually()
-                    .untilAsserted(() -> assertThat(committed("orders"))
+                    .untilAsserted(() -> assertThat(committed("payments-replays"))
                             .extracting(ConsumerRecord::key)
                             .containsOnlyOnce("open")
                             .doesNotContain("sent", "expired"));
@@ -205,7 +215,9 @@ abstract class PaymentsContract {
             for (String id : ids) {
                 order(id, "{\"customer\":\"eve\",\"cents\":1}");
             }
-            eventually().until(() -> other.status().positions().size() == 2);
+            eventually()
+                    .until(() ->
+                            other.status().positions().keySet().stream().anyMatch(name -> name.startsWith("orders-")));
 
             other.resume();
             assertThat(control("restart").statusCode()).isEqualTo(200);

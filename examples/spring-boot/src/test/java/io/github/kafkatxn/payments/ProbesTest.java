@@ -12,6 +12,7 @@ import io.github.kafkatxn.spring.Processors;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import org.apache.kafka.common.protocol.Errors;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ApplicationContext;
 
-/** The answers to the probes of {@code deploy/kubernetes.yaml}. */
+/** The health, and the answers to the probes of {@code deploy/kubernetes.yaml}. */
 @WithKafka
 @Tag("exhaustive")
 class ProbesTest {
@@ -27,7 +28,7 @@ class ProbesTest {
 
     @Test
     void onlyAFailedProcessorFailsTheLiveness(ReferenceCluster kafka) throws Exception {
-        kafka.createTopics("payments", "notifications", "orders-dead");
+        kafka.createTopics("payments", "notifications", "orders-dead", "payments-replays");
         try (var application = PaymentsContract.start("--spring.kafka.bootstrap-servers=" + kafka.bootstrapServers())) {
             assertProbes(application, State.STARTING, 200, 503);
 
@@ -40,6 +41,35 @@ class ProbesTest {
             kafka.faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().answerWith(Errors.INVALID_TRANSACTION_TIMEOUT);
             processor(application).restart();
             assertProbes(application, State.FAILED, 503, 503);
+        }
+    }
+
+    @Test
+    void aRenamedFieldCostsFewLettersAndFailsTheHealthButNoProbe(ReferenceCluster kafka) throws Exception {
+        String order = "{\"customer\":\"ada\",\"cents\":250}";
+        kafka.createTopics("orders:3", "payments", "notifications");
+        kafka.produce("orders", "A", "{\"cents\":250}");
+        kafka.produce("orders", "A", order);
+        try (var application = PaymentsContract.start("--spring.kafka.bootstrap-servers=" + kafka.bootstrapServers())) {
+            kafka.awaitLagZero("payments", "orders");
+            assertThat(kafka.records("orders-dead")).hasSize(1);
+            assertThat(kafka.records("payments")).hasSize(1);
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() -> health(application, "").statusCode() == 200);
+
+            processor(application).pause();
+            for (int n = 0; n < 1_000; n++) {
+                kafka.produce("orders", "order-" + n, order.replace("customer", "payer"));
+            }
+            processor(application).restart();
+
+            await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+                String limit = health(application, "/deadLetterLimit").body();
+                assertThat(kafka.records("orders-dead").size() - 1).isBetween(1, 40);
+                assertThat(limit).contains("DOWN", "orders-0", "orders-1", "orders-2");
+            });
+            assertThat(health(application, "").statusCode()).isEqualTo(503);
+            assertProbes(application, State.RUNNING, 200, 200);
         }
     }
 
@@ -59,9 +89,12 @@ class ProbesTest {
     }
 
     private static int probe(ApplicationContext application, String group) throws Exception {
+        return health(application, "/" + group).statusCode();
+    }
+
+    private static HttpResponse<String> health(ApplicationContext application, String path) throws Exception {
         String port = application.getEnvironment().getProperty("local.management.port");
-        URI uri = URI.create("http://127.0.0.1:" + port + "/actuator/health/" + group);
-        return HTTP.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.discarding())
-                .statusCode();
+        URI uri = URI.create("http://127.0.0.1:" + port + "/actuator/health" + path);
+        return HTTP.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString());
     }
 }
