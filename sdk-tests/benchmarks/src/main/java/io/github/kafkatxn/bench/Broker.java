@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -23,9 +24,11 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
@@ -122,6 +125,32 @@ final class Broker implements AutoCloseable {
                         new ConfigEntry("share.isolation.level", "read_committed"), AlterConfigOp.OpType.SET));
         admin.incrementalAlterConfigs(Map.of(resource, operations)).all().get();
         return group;
+    }
+
+    /** Waits until a consumer group is stable, and this many members have partitions. */
+    void awaitMembersWithPartitions(String group, int members) throws Exception {
+        long deadline = System.nanoTime() + Duration.ofMinutes(2).toNanos();
+        while (membersWithPartitions(group) < members) {
+            if (System.nanoTime() > deadline) {
+                throw new IllegalStateException("Fewer than " + members + " members of " + group + " have partitions");
+            }
+            Thread.sleep(100);
+        }
+    }
+
+    private long membersWithPartitions(String group) throws Exception {
+        try {
+            return admin.describeConsumerGroups(List.of(group)).all().get().values().stream()
+                    .filter(description -> description.groupState() == GroupState.STABLE)
+                    .flatMap(description -> description.members().stream())
+                    .filter(member -> !member.assignment().topicPartitions().isEmpty())
+                    .count();
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof GroupIdNotFoundException) {
+                return 0;
+            }
+            throw e;
+        }
     }
 
     String newName(String prefix) {

@@ -2,6 +2,7 @@ package io.github.kafkatxn.bench;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
@@ -14,7 +15,14 @@ final class Clients {
     /** Lets several members divide the partitions before a measurement begins. */
     static final int QUICK_HEARTBEAT_MILLIS = 200;
 
+    private static final AtomicInteger INSTANCES = new AtomicInteger();
+
     private Clients() {}
+
+    /** With the same id, the instances of a group would fence each other. */
+    static String newTransactionalId(String group) {
+        return group + "-" + INSTANCES.incrementAndGet();
+    }
 
     /** {@return whether the peers need their settings for a {@link WholeProcess}} */
     static boolean hasSmallHeap() {

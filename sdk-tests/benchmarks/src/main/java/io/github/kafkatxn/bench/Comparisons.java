@@ -103,7 +103,8 @@ final class Comparisons {
         }
     }
 
-    private Duration warmUp(Broker broker) {
+    /** {@return how long the next comparison on this broker must warm up} */
+    Duration warmUp(Broker broker) {
         Duration time = warm == null ? FIRST_WARM_UP : warm == broker ? Duration.ZERO : WARM_UP_OF_CLUSTER;
         warm = broker;
         return time;

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -77,6 +78,14 @@ record Rounds<T>(Map<String, List<T>> results) {
         }
         Collections.rotate(order, 1);
         return results;
+    }
+
+    /** {@return the same rounds with a part of each result} */
+    <P> Rounds<P> map(Function<T, P> part) {
+        Map<String, List<P>> parts = new HashMap<>();
+        results.forEach(
+                (name, ofRounds) -> parts.put(name, ofRounds.stream().map(part).toList()));
+        return new Rounds<>(parts);
     }
 
     /** {@return the median of the ratios between two candidates in each round, or NaN if one was not selected} */

@@ -14,6 +14,7 @@ final class ShapesBenchmark {
             "backlog-distant",
             "wide",
             "distant",
+            "fleet",
             "replicas",
             "replicas-backlog",
             "quota");
@@ -26,6 +27,7 @@ final class ShapesBenchmark {
             "backlog-distant",
             "wide",
             "distant",
+            "fleet",
             "replicas-backlog",
             "replicas",
             "quota");
@@ -68,6 +70,7 @@ final class ShapesBenchmark {
             case "backlog-distant" -> backlog(part, 1, simple.atDistance(), RECORDS);
             case "wide" -> compare.fixedRates(report, part, clusters.of(1), simple.withPartitions(4, 64), RATE);
             case "distant" -> compare.fixedRates(report, part, clusters.of(1), simple.atDistance(), RATE);
+            case "fleet" -> FleetBenchmark.run(rounds, compare.warmUp(clusters.of(1)), clusters.of(1), report);
             case "replicas-backlog" ->
                 CostChart.update(CostChart.Column.THREE_REPLICAS, backlog(part, 3, simple, RECORDS));
             case "replicas" -> compare.fixedRates(report, part, clusters.of(3), simple, RATE);

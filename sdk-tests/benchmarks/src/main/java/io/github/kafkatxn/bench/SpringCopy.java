@@ -167,7 +167,7 @@ final class SpringCopy {
             Map<String, Object> producer = new HashMap<>(ofProducer);
             producer.put("bootstrap.servers", bootstrapServers);
             var producers = new DefaultKafkaProducerFactory<>(producer, new ByteArraySerializer(), values.serializer());
-            producers.setTransactionIdPrefix(group);
+            producers.setTransactionIdPrefix(Clients.newTransactionalId(group) + "-");
             var template = new KafkaTemplate<>(producers);
             template.setMicrometerEnabled(false);
             var properties = new ContainerProperties(input);

@@ -23,6 +23,7 @@ final class SteadyLoad implements AutoCloseable {
     private final KafkaConsumer<byte[], byte[]> consumer;
     private final Copy.Running copy;
     private final BackgroundLoop reader;
+    private final ClientCpu clients;
     private final BlockingQueue<Arrival> arrivals = new LinkedBlockingQueue<>();
 
     /** The offset after the last record of each partition. Only the reader uses it. */
@@ -43,8 +44,14 @@ final class SteadyLoad implements AutoCloseable {
         this.producer = Clients.producer(broker.bootstrapServers(), Map.of("linger.ms", 0));
         this.consumer = Clients.consumer(broker.bootstrapServers(), broker.newName("reader"));
         consumer.assign(broker.partitions(output));
-        this.copy = copy.start(broker.bootstrapServers(shape), broker.newName("group"), input, output);
         this.reader = BackgroundLoop.start("reader of " + output, this::read);
+        this.clients = new ClientCpu();
+        try {
+            this.copy = copy.start(broker.bootstrapServers(shape), broker.newName("group"), input, output);
+        } catch (Exception e) {
+            reader.close();
+            throw e;
+        }
     }
 
     private void read() {
@@ -60,14 +67,16 @@ final class SteadyLoad implements AutoCloseable {
         send(recordsPerSecond, rampUp);
         long start = System.nanoTime();
         Duration cpu = Broker.cpuTime();
+        Duration cpuOfClients = clients.total();
         int sent = send(recordsPerSecond, MEASURED);
         List<Arrival> measured = await(sent, start);
         double brokerCpu = Broker.cpuTime().minus(cpu).toMillis() / (double) MEASURED.toSeconds();
+        double clientCpu = clients.total().minus(cpuOfClients).toMillis() / (double) MEASURED.toSeconds();
         long[] nanos = measured.stream()
                 .mapToLong(arrival -> arrival.received - arrival.sent)
                 .toArray();
         long markers = measured.stream().mapToLong(Arrival::markers).sum();
-        return Latency.of(nanos, brokerCpu, markers / (double) sent);
+        return Latency.of(nanos, brokerCpu, clientCpu, markers / (double) sent);
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // A record that was not sent does not arrive.
