@@ -157,6 +157,7 @@ public final class CommitProtocol {
     }
 
     private CommitStep beginCommit() {
+        core.commitBegins();
         commitBegan = now;
         commitWasSent = true;
         return move(Stage.COMMITTING, new Commit());

@@ -120,6 +120,12 @@ public final class ProducerView extends CoreView {
         core.interval.touched(partitions);
     }
 
+    /** A transaction has its outputs and its offsets. */
+    void commitBegins() {
+        core.trickle.commitBegins();
+        core.changes++;
+    }
+
     /** A commit has taken this long, on a connection that could send offsets beside outputs. */
     void roundTrip(long nanos) {
         core.pace.roundTrip(nanos);

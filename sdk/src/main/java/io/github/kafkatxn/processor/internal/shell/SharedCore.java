@@ -46,6 +46,11 @@ public final class SharedCore {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition tasks = lock.newCondition();
     private final Condition changed = lock.newCondition();
+    private final Condition[] turns = {lock.newCondition(), lock.newCondition()};
+
+    /** When each producer asks for its turn by itself. A producer with a transaction needs no signal for that. */
+    @GuardedBy("lock")
+    private final long[] turnAlarms = {Times.AT_ONCE, Times.AT_ONCE};
 
     @GuardedBy("lock")
     private final LaneCore core;
@@ -159,6 +164,12 @@ public final class SharedCore {
             super(view);
         }
 
+        /** Waits while the records of another poll would only wait for a commit. */
+        public void awaitPoll() throws InterruptedException {
+            long due = ask(InputView::pollAt);
+            awaitUntil(due, core -> core.pollAt() != due);
+        }
+
         public boolean mayCommit(TransactionContents transaction) {
             return ask(core -> core.mayCommit(transaction.offsets().keySet()));
         }
@@ -258,10 +269,13 @@ public final class SharedCore {
                     if (clock.nanos() >= deadline) {
                         return false;
                     }
-                    awaitChangeUntil(Math.min(deadline, view.turnAt(producer)));
+                    turnAlarms[producer] = Math.min(deadline, view.turnAt(producer));
+                    turns[producer].await(turnAlarms[producer] - clock.nanos(), TimeUnit.NANOSECONDS);
+                    endRun();
                 }
                 return view.commits();
             } finally {
+                turnAlarms[producer] = Times.AT_ONCE;
                 lock.unlock();
             }
         }
@@ -381,7 +395,19 @@ public final class SharedCore {
         if (core.changes() != signalledChanges) {
             signalledChanges = core.changes();
             changed.signalAll();
+            for (int producer = 0; producer < turns.length; producer++) {
+                if (mustAskForTurn(producer)) {
+                    turns[producer].signal();
+                }
+            }
         }
+    }
+
+    /** Needs no memory during a stop. */
+    @GuardedBy("lock")
+    private boolean mustAskForTurn(int producer) {
+        return turnAlarms[producer] != Times.AT_ONCE
+                && (core.producers().isStopping() || core.producers().turnAt(producer) < turnAlarms[producer]);
     }
 
     @GuardedBy("lock")

@@ -38,6 +38,43 @@ class SharedCoreTest extends CoreFixture {
     }
 
     @Test
+    void anOutputAndAHandOverEachWakeTheProducerWithTheTurnAndTheEndWakesTheOther() throws Exception {
+        SharedCore shared = new SharedCore(core, clock);
+        PartitionQueue queue = assign();
+        FutureTask<Boolean> first = awaitingTurn(shared, 0);
+        FutureTask<Boolean> second = awaitingTurn(shared, 1);
+
+        shared.tell(state -> {
+            poll(queue, 1);
+            transformAll();
+        });
+        assertThat(first.get()).isTrue();
+
+        shared.producers.tell(view -> {
+            TransactionContents transaction = view.begin(0, 1, now);
+            view.nextStep(transaction, now);
+            poll(queue, 1);
+            transformAll();
+            view.handOver(transaction, now, now);
+            view.committed(transaction, now);
+        });
+        assertThat(second.get()).isTrue();
+
+        FutureTask<Boolean> idle = awaitingTurn(shared, 0);
+        shared.advanceTo(Phase.NO_COMMITS);
+        assertThat(idle.get()).isFalse();
+    }
+
+    private static FutureTask<Boolean> awaitingTurn(SharedCore shared, int producer) {
+        FutureTask<Boolean> turn = new FutureTask<>(() -> shared.producers.awaitTurn(producer, Times.NEVER));
+        Thread thread = LaneContext.daemon("producer", turn);
+        while (thread.isAlive() && thread.getState() != Thread.State.TIMED_WAITING) {
+            Thread.onSpinWait();
+        }
+        return turn;
+    }
+
+    @Test
     void onePollWakesAsManyWorkersAsItHasRecordsAndTheCloseWakesTheRest() throws InterruptedException {
         core = newCore(5);
         SharedCore shared = new SharedCore(core, clock);
