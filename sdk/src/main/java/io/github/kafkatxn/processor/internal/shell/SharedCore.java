@@ -271,11 +271,11 @@ public final class SharedCore {
                     }
                     turnAlarms[producer] = Math.min(deadline, view.turnAt(producer));
                     turns[producer].await(turnAlarms[producer] - clock.nanos(), TimeUnit.NANOSECONDS);
+                    turnAlarms[producer] = Times.AT_ONCE;
                     endRun();
                 }
                 return view.commits();
             } finally {
-                turnAlarms[producer] = Times.AT_ONCE;
                 lock.unlock();
             }
         }
