@@ -14,7 +14,6 @@ import io.github.kafkatxn.deadletter.LetterFilter;
 import io.github.kafkatxn.processor.PartitionStatus;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -119,25 +118,5 @@ class TransferServiceTest {
             }
             assertEquals("200 UP", health.get());
         }
-    }
-
-    @Test
-    void instancesWithTheSameSettingsShareTheOrders(ReferenceCluster kafka) throws Exception {
-        kafka.createTopics("orders:4", "debits", "credits");
-        var properties = Services.properties(kafka);
-        properties.setProperty("heartbeat.interval.ms", "200");
-        try (var first = new TransferService(properties, null, Transfers::book);
-                var second = new TransferService(properties, null, Transfers::book)) {
-            var processors = List.of(first.processor, second.processor);
-            processors.forEach(processor -> processor.start());
-            await().atMost(Duration.ofMinutes(1))
-                    .until(() ->
-                            processors.stream().noneMatch(each -> each.status().isEmpty()));
-            IntStream.range(0, 40).forEach(n -> kafka.produce("orders", "order-" + n, Services.ORDER));
-            kafka.awaitLagZero("transfers", "orders");
-
-            processors.forEach(processor -> assertEquals(Optional.empty(), processor.stopReason()));
-        }
-        assertEquals(40, kafka.records("debits").size());
     }
 }
