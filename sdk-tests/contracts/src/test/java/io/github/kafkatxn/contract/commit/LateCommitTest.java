@@ -10,6 +10,7 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.support.CapturedLog;
+import io.github.kafkatxn.contract.support.ClusterProbe;
 import io.github.kafkatxn.jdbc.Database;
 import io.github.kafkatxn.jdbc.Outbox;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
@@ -71,6 +72,7 @@ class LateCommitTest {
     @WithKafka(transactionVersion = 1)
     void aProcessorReplacesItsProducerWithoutAFailure(int transactionsBeforeStop, ReferenceCluster cluster) {
         cluster.createTopics("in:1", "out:1");
+        ClusterProbe.commitStart(cluster, "late-commit", "in", 1);
         cluster.faults().on(ApiKey.END_TXN).closeAfterHandling();
         CompletableFuture<Boolean> lastStarted = new CompletableFuture<>();
         CompletableFuture<Boolean> stopping = new CompletableFuture<>();
