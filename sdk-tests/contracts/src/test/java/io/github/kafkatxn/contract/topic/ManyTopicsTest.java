@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.LoggedRequest;
 import io.github.kafkatxn.contract.support.ProcessorFixture;
 import io.github.kafkatxn.contract.support.TopicsFixture;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
@@ -41,7 +43,16 @@ class ManyTopicsTest {
         NAMED_FROM_LATEST
     }
 
-    private record Requests(long beforeStart, long start, long running) {}
+    /**
+     * The number of equal requests depends on the time. The processor has periodic questions, and an admin client
+     * repeats FindCoordinator without a pause until the cluster has created the coordinator's topic.
+     *
+     * @param different counts equal requests of a client once
+     * @param withRepeats counts each request except FindCoordinator
+     */
+    private record Count(long different, long withRepeats) {}
+
+    private record Requests(Count beforeStart, Count start, Count running) {}
 
     @ParameterizedTest
     @EnumSource
@@ -51,10 +62,16 @@ class ManyTopicsTest {
 
         String both = few + " with 10 topics, " + many + " with 1,000";
         System.out.println(inputs + ": " + both);
-        assertThat(many.beforeStart).as(both).isLessThan(2 * few.beforeStart);
-        // A slower start has more rounds of the periodic questions.
-        assertThat(many.start).as(both).isLessThan(4 * few.start);
-        assertThat(many.running).as(both).isLessThan(4 * few.running);
+        assertAboutEqual(few.beforeStart, many.beforeStart, both);
+        assertAboutEqual(few.start, many.start, both);
+        assertAboutEqual(few.running, many.running, both);
+    }
+
+    private static void assertAboutEqual(Count few, Count many, String description) {
+        // The questions of background threads can fall into another phase.
+        assertThat(many.different).as(description).isLessThan(few.different + 40);
+        // The same request for each topic would exceed this.
+        assertThat(many.withRepeats).as(description).isLessThan(1_000);
     }
 
     private static Requests count(Inputs inputs, int topics) {
@@ -76,12 +93,12 @@ class ManyTopicsTest {
                 processor.createTopics(TIMEOUT);
                 assertThat(processor.preflight(TIMEOUT, List.of("out")))
                         .allMatch(problem -> problem.message().matches(".*(transaction.version=1|only one replica).*"));
-                long beforeStart = takeAdminRequests(kafka);
+                Count beforeStart = takeAdminRequests(kafka);
 
                 processor.start();
                 ProcessorFixture.whileRunning(
                         processor, () -> kafka.state().offsets("g").size() >= topics);
-                long start = takeAdminRequests(kafka);
+                Count start = takeAdminRequests(kafka);
 
                 kafka.produce("orders-0", "key", "value");
                 int before = lagRounds.get();
@@ -107,11 +124,19 @@ class ManyTopicsTest {
         return builder;
     }
 
-    private static long takeAdminRequests(ReferenceCluster kafka) {
-        long count = kafka.requests().list().stream()
+    private static Count takeAdminRequests(ReferenceCluster kafka) {
+        List<LoggedRequest> requests = kafka.requests().list().stream()
                 .filter(request -> request.clientId().matches(ADMIN_CLIENT))
-                .count();
+                .toList();
         kafka.requests().clear();
-        return count;
+        return new Count(
+                requests.stream()
+                        .map(request -> request.clientId()
+                                + request.request().toString().replaceAll("(timeoutMs|timestamp)=\\d+", ""))
+                        .distinct()
+                        .count(),
+                requests.stream()
+                        .filter(request -> !request.is(ApiKey.FIND_COORDINATOR))
+                        .count());
     }
 }
