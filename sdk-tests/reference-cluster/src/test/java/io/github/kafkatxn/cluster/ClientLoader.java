@@ -9,44 +9,49 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.apache.kafka.clients.producer.KafkaProducer;
 
 /**
- * Loads the classes of the tests and of the SDK again, with another version of kafka-clients. Only JDK types can be
- * exchanged between this loader and its caller.
+ * Loads the classes of the tests and of the SDK again, with other versions of kafka-clients or further libraries. Only
+ * JDK types can be exchanged between this loader and its caller.
  */
 public final class ClientLoader extends URLClassLoader {
     private static final Path CLIENTS = Path.of("..", "apache-kafka", "jars", "target", "clients");
 
-    private ClientLoader(Path client) throws IOException {
-        super(classPath(client), ClassLoader.getPlatformClassLoader());
+    private ClientLoader(List<Path> jars) throws IOException {
+        super(classPath(jars), ClassLoader.getPlatformClassLoader());
     }
 
     /** {@return a loader with the oldest supported version of kafka-clients} */
     public static ClientLoader ofOldestVersion() throws IOException {
-        return new ClientLoader(CLIENTS.resolve("kafka-clients.jar"));
+        return with(List.of(CLIENTS.resolve("kafka-clients.jar")));
     }
 
     /** {@return a loader with a version of kafka-clients that is too old for the SDK} */
     public static ClientLoader ofUnsupportedVersion() throws IOException {
-        return new ClientLoader(CLIENTS.resolve("kafka-clients-unsupported.jar"));
+        return with(List.of(CLIENTS.resolve("kafka-clients-unsupported.jar")));
     }
 
-    private static URL[] classPath(Path client) throws IOException {
-        String current = KafkaProducer.class
-                .getProtectionDomain()
-                .getCodeSource()
-                .getLocation()
-                .getPath();
+    /** {@return a loader in which these jars replace the other versions of their artifacts} */
+    public static ClientLoader with(List<Path> jars) throws IOException {
+        return new ClientLoader(jars);
+    }
+
+    private static URL[] classPath(List<Path> jars) throws IOException {
+        List<String> replaced = jars.stream().map(ClientLoader::artifact).toList();
         List<URL> urls = new ArrayList<>();
-        urls.add(client.toUri().toURL());
+        for (Path jar : jars) {
+            urls.add(jar.toUri().toURL());
+        }
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
-            URL url = Path.of(entry).toUri().toURL();
-            if (!url.getPath().equals(current)) {
-                urls.add(url);
+            if (!replaced.contains(artifact(Path.of(entry)))) {
+                urls.add(Path.of(entry).toUri().toURL());
             }
         }
         return urls.toArray(URL[]::new);
+    }
+
+    private static String artifact(Path jar) {
+        return String.valueOf(jar.getFileName()).replaceFirst("(-\\d.*|-unsupported)?\\.jar$", "");
     }
 
     /**

@@ -28,14 +28,17 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
-/** Runs contracts of the producer and the processor with the oldest version of kafka-clients that the SDK supports. */
+/**
+ * Runs contracts of the producer and the processor with the {@link OldestVersions} of kafka-clients and the other
+ * libraries.
+ */
 @Tag("exhaustive")
 class OldestClientTest {
 
     @Test
     void theContractsHold() throws Exception {
         try (ReferenceClusterTarget target = ReferenceClusterTarget.start(2);
-                ClientLoader oldest = ClientLoader.ofOldestVersion()) {
+                ClientLoader oldest = ClientLoader.with(OldestVersions.jars())) {
             List<?> failures = (List<?>)
                     oldest.call(Contracts.class, "run", target.cluster().bootstrapServers());
 

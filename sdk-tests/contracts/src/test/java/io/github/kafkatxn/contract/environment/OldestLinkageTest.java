@@ -8,21 +8,24 @@ import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.github.kafkatxn.cluster.ClientLoader;
+import io.github.kafkatxn.jdbc.JdbcTransform;
 import io.github.kafkatxn.producer.ProducerSettings;
+import java.net.URL;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The SDK is compiled with the newest kafka-clients. This test finds classes and members that the SDK uses and the
- * oldest supported version does not have, also in code that the contracts do not call.
+ * The SDK is compiled with new versions of its libraries. This test finds classes and members that the SDK uses and the
+ * {@link OldestVersions} do not have, also in code that the contracts do not call.
  */
 @Tag("exhaustive")
-class OldestClientLinkageTest {
+class OldestLinkageTest {
     /** The SDK uses these only after it has found out that the client is new enough. */
     private static final Set<String> GUARDED = Set.of(
             // Share groups need 4.2.
@@ -40,23 +43,24 @@ class OldestClientLinkageTest {
             "TxnOffsetCommitRequestTopic.setTopicId",
             "TxnOffsetCommitResponseTopic.topicId");
 
+    /** The JDK, the SDK, and annotations that only the compiler reads. */
+    private static final Pattern NO_LIBRARY =
+            Pattern.compile("javax?\\.|io\\.github\\.kafkatxn\\.|com\\.google\\.errorprone\\.");
+
     @Test
-    void theOldestClientHasAllMembersThatTheSdkUses() throws Exception {
+    void theOldestVersionsHaveAllMembersThatTheSdkUses() throws Exception {
         Set<String> missing = new TreeSet<>();
-        try (ClientLoader oldest = ClientLoader.ofOldestVersion()) {
+        try (ClientLoader oldest = ClientLoader.with(OldestVersions.jars())) {
             for (JavaClass type : new ClassFileImporter()
-                    .importUrl(ProducerSettings.class
-                            .getProtectionDomain()
-                            .getCodeSource()
-                            .getLocation())) {
+                    .importUrls(List.of(moduleOf(ProducerSettings.class), moduleOf(JdbcTransform.class)))) {
                 type.getDirectDependenciesFromSelf().stream()
                         .map(dependency -> dependency.getTargetClass().getBaseComponentType())
-                        .filter(OldestClientLinkageTest::isOfClient)
+                        .filter(OldestLinkageTest::isOfLibrary)
                         .filter(used -> oldest.getResource(used.getName().replace('.', '/') + ".class") == null)
                         .forEach(used -> missing.add(used.getName()));
                 for (JavaAccess<?> access : type.getAccessesFromSelf()) {
                     AccessTarget used = access.getTarget();
-                    if (isOfClient(used.getOwner())
+                    if (isOfLibrary(used.getOwner())
                             && !missing.contains(used.getOwner().getName())
                             && !members(oldest.loadClass(used.getOwner().getName()))
                                     .contains(signature(used))) {
@@ -69,8 +73,14 @@ class OldestClientLinkageTest {
         assertThat(missing).isEqualTo(GUARDED);
     }
 
-    private static boolean isOfClient(JavaClass type) {
-        return type.getName().startsWith("org.apache.kafka.");
+    private static boolean isOfLibrary(JavaClass type) {
+        return !type.isPrimitive()
+                && !type.isArray()
+                && !NO_LIBRARY.matcher(type.getName()).lookingAt();
+    }
+
+    private static URL moduleOf(Class<?> type) {
+        return type.getProtectionDomain().getCodeSource().getLocation();
     }
 
     private static String signature(AccessTarget used) {
