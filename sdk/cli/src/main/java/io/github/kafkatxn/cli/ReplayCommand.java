@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-@Command(name = "replay", description = "Sends letters to the processor again, each at most once.")
+@Command(name = "replay", description = "Sends letters to the processor again, each exactly once.")
 final class ReplayCommand extends ChangeCommand {
     @Option(
             names = "--replay-topic",
