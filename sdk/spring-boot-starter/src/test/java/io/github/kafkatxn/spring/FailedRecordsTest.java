@@ -38,6 +38,7 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.kafka.support.serializer.JacksonJsonSerde;
 
 /** The properties, the health, the gauge and the endpoint for failed records. */
 class FailedRecordsTest {
@@ -236,6 +237,24 @@ class FailedRecordsTest {
     })
     void anInvalidPropertyFailsTheStart(String property, String message) {
         with(property).run(context -> assertThat(context).getFailure().hasStackTraceContaining(message));
+    }
+
+    @Test
+    void tombstonesDoNotHideAJsonSerdeOfTheWrongType() {
+        Topic<String, Long> numbers = Topic.of("orders", Serdes::String, () -> new JacksonJsonSerde<>(Long.class));
+        ProcessorDefinition wrongType = processor -> processor.on(numbers, (order, outputs) -> {});
+        application(kafka, wrongType)
+                .withPropertyValues(PREFIX + "dead-letter-topic=orders-dead", PREFIX + "max-dead-letters-in-a-row=1")
+                .run(context -> {
+                    kafka.produce("orders", "a", "{}");
+                    kafka.produce("orders", "a", null);
+                    kafka.produce("orders", "a", "{}");
+
+                    eventually().untilAsserted(() -> {
+                        assertThat(health(context).getDetails()).containsKey("suspendedRecords");
+                        assertThat(kafka.records("orders-dead")).hasSize(1);
+                    });
+                });
     }
 
     @Test

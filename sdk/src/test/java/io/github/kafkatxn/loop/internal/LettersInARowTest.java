@@ -20,20 +20,20 @@ class LettersInARowTest {
     @Test
     void onlyASuccessOfTheTopicResetsTheCount() {
         sendAll(0);
-        letters.succeeded("other");
-        assertThat(letters.admits("other", 0)).isTrue();
+        letters.succeeded("other", true);
+        assertThat(letters.admits("other", true, 0)).isTrue();
         assertThat(sendAll(0)).isZero();
 
-        letters.succeeded("in");
+        letters.succeeded("in", true);
         assertThat(sendAll(0)).isEqualTo(3);
     }
 
     @Test
     void anAbortUndoesLettersAndSuccesses() {
-        letters.sent("in");
+        letters.sent("in", true);
         letters.onCommitted(Map.of());
         sendAll(0);
-        letters.succeeded("in");
+        letters.succeeded("in", true);
         letters.onAborted();
 
         assertThat(sendAll(0)).isEqualTo(2);
@@ -41,19 +41,52 @@ class LettersInARowTest {
 
     @Test
     void anUnknownOutcomeKeepsTheLettersButNotTheSuccesses() {
-        letters.sent("in");
+        letters.sent("in", true);
         letters.onUnknown();
-        letters.succeeded("in");
+        letters.succeeded("in", true);
         letters.onUnknown();
         letters.onAborted();
 
         assertThat(sendAll(0)).isEqualTo(2);
     }
 
+    @Test
+    void aTombstoneResetsTheCountOnlyForOtherFailuresThanThoseOfValues() {
+        sendAll(0, true);
+        assertThat(sendAll(0, false)).isZero();
+
+        letters.succeeded("in", false);
+
+        assertThat(sendAll(0, true)).isZero();
+        assertThat(sendAll(0, false)).isEqualTo(3);
+    }
+
+    @Test
+    void otherLettersBeforeATombstoneDoNotHoldBadValues() {
+        sendAll(0, false);
+        assertThat(sendAll(0, true)).isZero();
+
+        letters.succeeded("in", false);
+
+        assertThat(sendAll(0, true)).isEqualTo(3);
+    }
+
+    @Test
+    void aTombstoneDoesNotPostponeTheReleaseOfValues() {
+        sendAll(0);
+        letters.succeeded("in", false);
+
+        assertThat(Stream.of(MINUTE - 1, MINUTE).map(this::sendAll)).containsExactly(0, 3);
+    }
+
     private int sendAll(long now) {
+        return sendAll(now, true);
+    }
+
+    private int sendAll(long now, boolean valueFailed) {
         int sent = 0;
-        for (; sent < 100 && letters.admits("in", now); sent++) {
-            letters.sent("in");
+        for (; sent < 100 && letters.admits("in", valueFailed, now); sent++) {
+            letters.sent("in", valueFailed);
         }
         return sent;
     }

@@ -34,6 +34,7 @@ abstract class BrokenDeploymentContract extends PromiseFixture {
     @EnumSource(mode = EXCLUDE, names = "LIST_LOOP")
     void aWrongSerdeCostsOnlyTheLimitOfLetters(ApplicationKind kind) {
         Topics topics = topics(3);
+        feedAll(topics, 100);
 
         assertLimited(topics, withDefaults(kind, topics).on(withWrongSerde(topics), topics.copy()));
     }
@@ -43,6 +44,7 @@ abstract class BrokenDeploymentContract extends PromiseFixture {
     @Tag("exhaustive")
     void outputsThatTheirTopicRefusesCostOnlyTheLimitOfLetters(ApplicationKind kind) {
         Topics topics = topics(3);
+        feedAll(topics, 100);
         probe().configure(
                         ConfigResource.Type.TOPIC, topics.out(), Map.of("message.timestamp.before.max.ms", "3600000"));
 
@@ -73,8 +75,39 @@ abstract class BrokenDeploymentContract extends PromiseFixture {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource(mode = EXCLUDE, names = "LIST_LOOP")
+    @Tag("client-side")
+    void tombstonesDoNotHideAWrongSerde(ApplicationKind kind) {
+        Topics topics = topics(3);
+        feedWithTombstones(topics, 40);
+
+        assertLimited(topics, withDefaults(kind, topics).on(withWrongSerde(topics), topics.copyKeys()));
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EXCLUDE, names = "LIST_LOOP")
+    @Tag("client-side")
+    void aTombstoneShowsThatTheSerdeOfTheKeysWorks(ApplicationKind kind) {
+        Topics topics = topics(1);
+        feedWithTombstones(topics, 20);
+        Deserializer<String> evenKeys = (topic, bytes) -> {
+            if (bytes[bytes.length - 1] % 2 == 1) {
+                throw new SerializationException("a bad key");
+            }
+            return new String(bytes, StandardCharsets.UTF_8);
+        };
+        var input = Topic.of(topics.in(), () -> Serdes.serdeFrom(new StringSerializer(), evenKeys), Serdes::String);
+
+        start(withLongTimeouts(withDefaults(kind, topics))
+                .maxDeadLettersInARow(2)
+                .on(input, topics.copyKeys()));
+
+        assertExactlyOnce(topics);
+        assertThat(probe().committedValues(topics.deadLetters())).hasSize(10);
+    }
+
     private void assertLimited(Topics topics, Setup setup) {
-        feedAll(topics, 100);
         ProcessorEvents events = new ProcessorEvents();
         Application application = start(withLongTimeouts(setup).listener(events).maxDeadLettersInARow(5));
         whileRunning(

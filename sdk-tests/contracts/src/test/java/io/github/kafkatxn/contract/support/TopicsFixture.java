@@ -73,6 +73,11 @@ public abstract class TopicsFixture extends KafkaFixture {
             return (record, outputs) -> outputs.send(output, record.key(), record.value());
         }
 
+        /** {@return a transform that sends the key of each record as its value} */
+        public RecordTransform<String, String> copyKeys() {
+            return (record, outputs) -> outputs.send(output, record.key(), record.key());
+        }
+
         /**
          * {@return a transform that copies each record, but first waits when it receives this value for the first time}
          */
@@ -124,6 +129,22 @@ public abstract class TopicsFixture extends KafkaFixture {
     /** Appends records to a partition of the input. Each has a different key. */
     protected void feedUniqueKeys(Topics topics, int partition, int count) {
         append(topics, partition, nextValues(topics, partition, count), value -> value);
+    }
+
+    /** Appends records to each partition, for {@link Topics#copyKeys}. Those at even positions are tombstones. */
+    protected void feedWithTombstones(Topics topics, int count) {
+        List<ProducerRecord<String, String>> records = new ArrayList<>();
+        for (int partition = 0; partition < topics.partitions(); partition++) {
+            List<String> keys = nextValues(topics, partition, count);
+            for (int i = 0; i < count; i++) {
+                records.add(new ProducerRecord<>(topics.in(), partition, keys.get(i), i % 2 == 0 ? null : keys.get(i)));
+            }
+        }
+        append(topics, records);
+        topics.fed()
+                .subList(topics.fed().size() - records.size(), topics.fed().size())
+                .clear();
+        records.forEach(record -> topics.fed().add(record.key()));
     }
 
     private static List<String> nextValues(Topics topics, int partition, int count) {

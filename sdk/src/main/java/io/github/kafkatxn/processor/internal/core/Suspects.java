@@ -118,6 +118,11 @@ final class Suspects {
         return all.isEmpty();
     }
 
+    /** {@return how many records have not outlasted a success} */
+    int unvouched() {
+        return open.size();
+    }
+
     boolean hasSucceeded() {
         return lastSuccessStart != Times.AT_ONCE;
     }

@@ -19,6 +19,9 @@ public final class Task {
 
     boolean ended;
 
+    /** Whether the task has failed in the deserializer of its first value. */
+    boolean valueFailed;
+
     /** Null unless the worker has continued a {@link Run} after this task. */
     @Nullable
     Task nextInRun;

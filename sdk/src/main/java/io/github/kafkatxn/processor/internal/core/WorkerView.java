@@ -94,6 +94,11 @@ public final class WorkerView extends CoreView {
         return consequence;
     }
 
+    /** Precedes {@link #failed} if the deserializer of the value has thrown. */
+    public void valueFailed(Task task) {
+        task.valueFailed = true;
+    }
+
     /** A retry of deleted topics must neither wait forever nor stop the other topics. */
     private Verdict limited(Task task, Verdict verdict, Set<String> existingTopics, long now) {
         return verdict instanceof Verdict.Outage outage

@@ -21,12 +21,20 @@ final class FailedAttempt extends Exception {
 
     final Kind kind;
 
+    /** Whether the deserializer of a value has thrown, also if the timeout of the attempt has interrupted it. */
+    final boolean valueFailed;
+
     /** The headers of the hooks for the dead letter, if this failure causes one. */
     transient ContextHeaders context = ContextHeaders.NONE;
 
     FailedAttempt(Kind kind, @Nullable Exception cause) {
+        this(kind, cause, false);
+    }
+
+    FailedAttempt(Kind kind, @Nullable Exception cause, boolean valueFailed) {
         super(null, cause, false, false);
         this.kind = kind;
+        this.valueFailed = valueFailed;
     }
 
     Exception failure() {

@@ -100,10 +100,15 @@ public final class TopicSerdes implements AutoCloseable {
 
         /** Deserializes a copy of a record. */
         public ConsumerRecord<K, V> read(ConsumerRecord<byte[], byte[]> record) {
+            return read(record, () -> {});
+        }
+
+        ConsumerRecord<K, V> read(ConsumerRecord<byte[], byte[]> record, Runnable onValueFailure) {
             return RecordData.deserialize(
                     record,
                     record.key() == null ? null : keyDeserializer(),
-                    record.value() == null ? null : valueDeserializer());
+                    record.value() == null ? null : valueDeserializer(),
+                    onValueFailure);
         }
 
         void close() {
