@@ -32,7 +32,7 @@ final class GroupStatus {
     GroupStatus(LoopParts<?, ?> parts, Collection<? extends PartitionPosition<?, ?>> positions) {
         this.parts = parts;
         this.positions = positions;
-        this.ends = new PartitionEnds(parts.admin);
+        this.ends = new PartitionEnds(parts.admin, parts.reports::warn);
         this.question = new RepeatedQuestion<>(this::askForEnds);
     }
 

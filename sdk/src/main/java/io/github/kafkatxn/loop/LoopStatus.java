@@ -5,6 +5,8 @@ import io.github.kafkatxn.loop.internal.SuspectRecords;
 import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.processor.PartitionStatus.Wait;
 import io.github.kafkatxn.processor.WaitReason;
+import io.github.kafkatxn.processor.internal.status.StatusSource;
+import io.github.kafkatxn.processor.internal.status.StatusSource.State;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,6 +29,7 @@ final class LoopStatus {
     private final LoopReports reports;
     private volatile List<PartitionStatus> partitions = List.of();
     private volatile @Nullable Instant pausedSince;
+    private volatile State state = State.STARTING;
 
     /** The loop sets both for each record, the time first. So a reader never takes a record for slower than it is. */
     private final AtomicLong runningSince = new AtomicLong();
@@ -36,6 +39,24 @@ final class LoopStatus {
 
     LoopStatus(LoopReports reports) {
         this.reports = reports;
+    }
+
+    /** Lets the meters read this status. */
+    void attach(String groupId) {
+        reports.attach(new StatusSource(groupId, this::state, this::get));
+    }
+
+    void started() {
+        state = State.RUNNING;
+    }
+
+    void ended(boolean failed) {
+        state = failed ? State.FAILED : State.STOPPED;
+    }
+
+    private State state() {
+        State now = state;
+        return isPaused() && (now == State.STARTING || now == State.RUNNING) ? State.PAUSED : now;
     }
 
     synchronized void setPaused(boolean paused) {

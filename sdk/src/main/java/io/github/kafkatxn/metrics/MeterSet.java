@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Registers meters that share some tags, and removes all of them from the registry again. */
 final class MeterSet {
@@ -50,7 +51,7 @@ final class MeterSet {
     }
 
     /** The registry has a strong reference to a gauge of this kind until the gauge is removed. */
-    void gauge(String name, String unit, String description, Supplier<Number> value, String... tags) {
+    void gauge(String name, @Nullable String unit, String description, Supplier<Number> value, String... tags) {
         added(Gauge.builder(name, value)
                 .baseUnit(unit)
                 .description(description)
@@ -65,10 +66,7 @@ final class MeterSet {
      */
     void onlyGauge(String name, String description, Supplier<Number> seconds) {
         Set<Meter> before = new HashSet<>(registry.getMeters());
-        TimeGauge gauge = TimeGauge.builder(name, seconds, TimeUnit.SECONDS)
-                .description(description)
-                .tags(common)
-                .register(registry);
+        TimeGauge gauge = register(name, description, seconds);
         if (before.contains(gauge)) {
             throw new IllegalArgumentException(
                     "This registry already has the meter " + name + " with the tags "
@@ -77,6 +75,17 @@ final class MeterSet {
                             + " tag, as in create(registry, Tags.of(\"processor\", name)). A MeterFilter must not remove that tag.");
         }
         added(gauge);
+    }
+
+    void timeGauge(String name, String description, Supplier<Number> seconds) {
+        added(register(name, description, seconds));
+    }
+
+    private TimeGauge register(String name, String description, Supplier<Number> seconds) {
+        return TimeGauge.builder(name, seconds, TimeUnit.SECONDS)
+                .description(description)
+                .tags(common)
+                .register(registry);
     }
 
     void remove() {

@@ -17,7 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The meters in the table of {@link TransactionMetrics}. The constructor registers all of them.
+ * The meters in the table of {@link TransactionMetrics}. The constructor registers all of them, except for the
+ * {@link StatusGauges}.
  *
  * <p>The names and tags of the meters are documented in the Javadoc of {@code TransactionMetrics}. The meters are
  * registered before the first event, so all values of a tag must be known then. A tag with the same value for all

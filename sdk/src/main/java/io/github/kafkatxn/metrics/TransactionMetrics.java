@@ -3,6 +3,8 @@ package io.github.kafkatxn.metrics;
 import io.github.kafkatxn.processor.Guarantee;
 import io.github.kafkatxn.processor.ProcessorListener;
 import io.github.kafkatxn.processor.WaitReason;
+import io.github.kafkatxn.processor.internal.status.StatusListener;
+import io.github.kafkatxn.processor.internal.status.StatusSource;
 import io.github.kafkatxn.producer.TransactionListener;
 import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.result.Operation;
@@ -28,7 +30,7 @@ import org.apache.kafka.common.TopicPartition;
  *         .listener(metrics)              // records, outages, transactions, Kafka clients
  *
  * ProducerSettings.builder()
- *         .listener(metrics)              // transactions of a producer; for a loop, also its records, lag and clients
+ *         .listener(metrics)              // transactions of a producer; for a loop, also its state, records, lag and clients
  * }</pre>
  *
  * <table>
@@ -37,6 +39,11 @@ import org.apache.kafka.common.TopicPartition;
  * <tr><th>name</th><th>type</th><th>tags</th><th>value</th></tr>
  * </thead>
  * <tbody>
+ * <tr><td>{@code kafka.txn.processor.state}</td><td>gauge</td><td>{@code state}</td>
+ * <td>1 for the state of the processor or loop, otherwise 0: {@code starting}, {@code running}, {@code paused},
+ * {@code stopped} or {@code failed}</td></tr>
+ * <tr><td>{@code kafka.txn.stuck.age}</td><td>gauge</td><td></td>
+ * <td>longest current wait of a partition, or 0; {@code PAUSED}, {@code NOT_DUE} and {@code RATE_LIMIT} do not count</td></tr>
  * <tr><td>{@code kafka.txn.lanes.started}</td><td>counter</td><td>{@code guarantee}</td>
  * <td>lanes that have started, with {@code exactly_once} or {@code at_least_once}</td></tr>
  * <tr><td>{@code kafka.txn.processed}</td><td>counter</td><td></td>
@@ -108,7 +115,8 @@ import org.apache.kafka.common.TopicPartition;
  *
  * <p>Tag values are enum constants in lower case, except for {@code operation}, which has the names of
  * {@link Operation#toString()}. All these series exist from the start with the value 0, so that a rate shows the first
- * failure.
+ * failure. Only {@code kafka.txn.processor.state} and {@code kafka.txn.stuck.age} appear later, when a processor starts
+ * or a loop is built with this object as its listener. No meter waits for a broker.
  *
  * <p>The metrics of the processors' Kafka clients have the names and tags that {@code KafkaClientMetrics} of Micrometer
  * gives them. {@code kafka.consumer.fetch.manager.records.lag} with the tags {@code client.id}, {@code topic} and
@@ -118,7 +126,8 @@ import org.apache.kafka.common.TopicPartition;
  *
  * <p>Any number of producers and lanes can share one object. Give each processor its own object, with its own tag.
  * Otherwise the processors overwrite each other's values of {@code kafka.txn.waiting.records} and
- * {@code kafka.txn.lag}.
+ * {@code kafka.txn.lag}. If processors or loops share an object, each of their states is 1, but {@code stopped} only if
+ * all have stopped. Each one that has failed counts as {@code failed} until another one of its group starts.
  *
  * <p>{@code kafka.txn.lag} is a few seconds old, and it is 0 after a start or a stop, even if records wait. It keeps
  * its last value while no broker responds. The lag includes transaction markers, and the records behind an open
@@ -129,15 +138,17 @@ import org.apache.kafka.common.TopicPartition;
  * transaction. In Prometheus, the names have underscores, a unit and a suffix: {@code kafka.txn.dead.letters} becomes
  * {@code kafka_txn_dead_letters_records_total}.
  */
-public final class TransactionMetrics implements TransactionListener, ProcessorListener, AutoCloseable {
+public final class TransactionMetrics implements TransactionListener, ProcessorListener, StatusListener, AutoCloseable {
     private final OpenTransactions open;
     private final TransactionMeters meters;
     private final ClientMeters clients;
+    private final StatusGauges status;
 
     TransactionMetrics(MeterRegistry registry, Tags tags, Tags clientTags, ScheduledExecutorService scheduler) {
         open = new OpenTransactions(registry.config().clock());
         clients = new ClientMeters(registry, clientTags, scheduler);
         meters = new TransactionMeters(new MeterSet(registry, tags), open);
+        status = new StatusGauges(new MeterSet(registry, tags));
     }
 
     /**
@@ -178,6 +189,18 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
      */
     public static TransactionMetrics create(MeterRegistry registry, Tags tags, Tags clientTags) {
         return new TransactionMetrics(registry, tags, clientTags, new ClientMeters.RefreshScheduler());
+    }
+
+    /** Only for the library itself. This method is no part of the API. */
+    @Override
+    public void attach(StatusSource source) {
+        status.attach(source);
+    }
+
+    /** Only for the library itself. This method is no part of the API. */
+    @Override
+    public void ignoreStatusSources() {
+        status.close();
     }
 
     @Override
@@ -359,6 +382,7 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
     @Override
     public void close() {
         clients.close();
+        status.close();
         meters.remove();
     }
 

@@ -3,6 +3,7 @@ package io.github.kafkatxn.spring;
 import io.github.kafkatxn.metrics.TransactionMetrics;
 import io.github.kafkatxn.metrics.TransactionObservations;
 import io.github.kafkatxn.processor.ProcessorBuilder;
+import io.github.kafkatxn.processor.internal.status.StuckPartitions;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.spring.ProcessorStatus.State;
 import io.github.kafkatxn.tracing.RecordHook;
@@ -64,26 +65,26 @@ final class Instrumentation implements AutoCloseable {
                     .tags(TAG, name, "state", state.name().toLowerCase(Locale.ROOT))
                     .register(registry));
         }
-        gauges.add(
-                TimeGauge.builder("kafka.txn.stuck.age", processor, TimeUnit.MILLISECONDS, Instrumentation::stuckMillis)
-                        .description("Longest time for which a partition has waited for one record, or 0")
-                        .tags(TAG, name)
-                        .register(registry));
+        gauges.add(TimeGauge.builder("kafka.txn.stuck.age", processor, TimeUnit.SECONDS, Instrumentation::stuckSeconds)
+                .description("Longest time for which a partition has waited for one record, or 0")
+                .tags(TAG, name)
+                .register(registry));
     }
 
-    private static double stuckMillis(ManagedProcessor processor) {
-        return PartitionView.stuck(processor.partitions()).values().stream()
-                .mapToDouble(wait ->
-                        (double) (System.currentTimeMillis() - wait.since().toEpochMilli()))
-                .reduce(0, Math::max);
+    private static double stuckSeconds(ManagedProcessor processor) {
+        return StuckPartitions.longestSeconds(processor.partitions());
     }
 
     private Optional<TransactionMetrics> metrics(String name) {
         return Optional.ofNullable(registry)
-                .map(present -> metrics.computeIfAbsent(
-                        name,
-                        absent -> TransactionMetrics.create(
-                                present, Tags.of(TAG, name), Tags.of(CLIENT_TAG, "kafkaTxn." + name))));
+                .map(present -> metrics.computeIfAbsent(name, absent -> createMetrics(present, name)));
+    }
+
+    private static TransactionMetrics createMetrics(MeterRegistry registry, String name) {
+        var created = TransactionMetrics.create(registry, Tags.of(TAG, name), Tags.of(CLIENT_TAG, "kafkaTxn." + name));
+        // The gauges of this class also show a processor that has never started.
+        created.ignoreStatusSources();
+        return created;
     }
 
     @Override

@@ -3,17 +3,14 @@ package io.github.kafkatxn.spring;
 import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.processor.PartitionStatus.Wait;
 import io.github.kafkatxn.processor.WaitReason;
+import io.github.kafkatxn.processor.internal.status.StuckPartitions;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The JSON of a {@link PartitionStatus}, under a name such as {@code orders-0}. */
 record PartitionView(long position, long lag, @Nullable Wait waiting) {
-    private static final Set<WaitReason> INTENDED =
-            Set.of(WaitReason.PAUSED, WaitReason.NOT_DUE, WaitReason.RATE_LIMIT);
-
     static Map<String, PartitionView> all(List<PartitionStatus> partitions) {
         Map<String, PartitionView> views = new LinkedHashMap<>();
         partitions.forEach(each ->
@@ -34,7 +31,7 @@ record PartitionView(long position, long lag, @Nullable Wait waiting) {
         Map<String, Wait> stuck = new LinkedHashMap<>();
         for (PartitionStatus each : partitions) {
             Wait wait = each.waiting();
-            if (wait != null && !INTENDED.contains(wait.reason())) {
+            if (wait != null && StuckPartitions.isStuck(wait)) {
                 stuck.put(each.partition().toString(), wait);
             }
         }

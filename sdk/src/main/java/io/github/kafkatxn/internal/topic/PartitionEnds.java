@@ -1,19 +1,31 @@
 package io.github.kafkatxn.internal.topic;
 
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.admin.OpenTransaction;
+import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.internal.wire.Deadline;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /** The ends of a member's partitions, and the transactions of other producers that hide them. Thread-safe. */
 public final class PartitionEnds {
+    /** Half of Kafka's default transaction timeout, so that the transaction of a crashed producer gets a warning. */
+    private static final Duration WARN_AFTER = Duration.ofSeconds(30);
+
+    private static final int PARTITIONS_IN_WARNING = 10;
+
     /**
      * A transaction that has kept the member from reading a partition.
      *
@@ -30,8 +42,12 @@ public final class PartitionEnds {
     private final Map<TopicPartition, Stall> stalls = new ConcurrentHashMap<>();
     private final Map<TopicPartition, ForeignTransaction> transactions = new ConcurrentHashMap<>();
     private final ClusterAdmin admin;
+    private final WarningLimiter warnings = new WarningLimiter();
+    private final Consumer<String> log;
 
-    public PartitionEnds(ClusterAdmin admin) {
+    /** The log receives at most one warning in a minute, on any thread. */
+    public PartitionEnds(ClusterAdmin admin, Consumer<String> log) {
+        this.log = log;
         this.admin = admin;
     }
 
@@ -56,10 +72,12 @@ public final class PartitionEnds {
 
     /**
      * The member has no record of these partitions in memory. If one had the same position at the last call although it
-     * has a lag, asks its leader for open transactions. Does not wait for the response.
+     * has a lag, asks its leader for open transactions. Does not wait for the response. Warns about transactions that
+     * stay open.
      */
     public void idleAt(Map<TopicPartition, Long> positions, long now) {
         Map<TopicPartition, Stall> unexplained = new HashMap<>();
+        Map<TopicPartition, Long> overdue = new HashMap<>();
         positions.forEach((partition, position) -> {
             Stall stall = stalls.get(partition);
             if (lag(partition, position) <= 0) {
@@ -68,9 +86,50 @@ public final class PartitionEnds {
                 stalls.put(partition, new Stall(position, now));
             } else if (transactionAt(partition, position).isEmpty()) {
                 unexplained.put(partition, stall);
+            } else if (now - stall.since >= WARN_AFTER.toNanos()) {
+                overdue.put(partition, position);
             }
         });
         findTransactions(unexplained);
+        if (!overdue.isEmpty() && warnings.allows(ForeignTransaction.class, now)) {
+            warnIfStillOpen(overdue);
+        }
+    }
+
+    /** A member can keep its position after the end of the transaction, for example during a pause. */
+    @SuppressWarnings("FutureReturnValueIgnored") // After a failure, a later round asks again.
+    private void warnIfStillOpen(Map<TopicPartition, Long> positions) {
+        admin.transactions()
+                .beginningAt(positions, Deadline.in(ResetOffsets.CALL_TIMEOUT))
+                .settled()
+                .future()
+                .thenAccept(answers -> {
+                    List<String> blocked = new ArrayList<>();
+                    answers.values()
+                            .forEach((partition, found) -> found.ifPresentOrElse(
+                                    open -> blocked.add(describe(partition, open)),
+                                    () -> transactions.remove(partition)));
+                    if (!blocked.isEmpty()) {
+                        log.accept(warning(blocked));
+                    }
+                });
+    }
+
+    private static String describe(TopicPartition partition, OpenTransaction open) {
+        String id = open.transactionalId();
+        return partition + " at offset " + open.offset()
+                + (id == null ? " (producer id " + open.producerId() : " (transactional id " + id) + ")";
+    }
+
+    private static String warning(List<String> blocked) {
+        int omitted = blocked.size() - PARTITIONS_IN_WARNING;
+        return "an open transaction of another producer has blocked "
+                + blocked.stream().sorted().limit(PARTITIONS_IN_WARNING).collect(Collectors.joining(", "))
+                + (omitted > 0 ? " and " + omitted + " more" : "")
+                + " for more than " + WARN_AFTER.toSeconds() + " s. Later records wait until the transaction ends"
+                + " or times out. Check that producer. To abort its transaction, run kafka-transactions.sh"
+                + " forceTerminateTransaction --transactionalId ID. Without a transactional id, run"
+                + " kafka-transactions.sh find-hanging";
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // After a failure, the next round asks again.
