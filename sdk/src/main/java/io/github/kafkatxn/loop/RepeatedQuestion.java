@@ -35,7 +35,7 @@ final class RepeatedQuestion<T> {
         return Optional.empty();
     }
 
-    /** The caller has just asked itself. */
+    /** Drops an open question, and begins the interval again. */
     void restart() {
         pending = null;
         lastAsked = OptionalLong.of(System.nanoTime());

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.internal.topic;
 
+import io.github.kafkatxn.internal.client.CommittedOffsets;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.config.Timeouts;
 import java.time.Duration;
@@ -56,7 +57,7 @@ public final class OffsetsByTopicId {
                 // Only after this call does the consumer know the topic id.
                 consumer.beginningOffsets(Set.of(new TopicPartition(topic, available.partition())), CALL_TIMEOUT);
             }
-            return consumer.committed(partitions, CALL_TIMEOUT);
+            return CommittedOffsets.fetch(consumer, partitions, CALL_TIMEOUT);
         } finally {
             waiting = null;
             consumer.close(CloseOptions.timeout(Duration.ZERO));

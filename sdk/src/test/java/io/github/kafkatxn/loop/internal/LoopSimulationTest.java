@@ -67,7 +67,8 @@ class LoopSimulationTest {
             }
         }
         if (seeds >= 10) {
-            assertThat(seen).contains("COMMITTED", "NOT_COMMITTED", "unknown", "lost", "renewal", "OUT_OF_RANGE");
+            assertThat(seen)
+                    .contains("COMMITTED", "NOT_COMMITTED", "unknown", "lost", "renewal", "OUT_OF_RANGE", "unstable");
         }
     }
 
@@ -113,28 +114,31 @@ class LoopSimulationTest {
             calls(CALLS);
 
             faults = false;
+            // Other members have usually processed the first bad record.
+            if (stuck.offset() > stuck.bad && random.nextInt(3) == 0) {
+                stuck.bad = stuck.end;
+                stuck.append(true);
+                stuck.append(true);
+            }
             calls(CALLS);
             assertThat(partitions)
-                    .as("only the bad record holds its partition")
+                    .as("only a bad record that exists, or an open transaction, holds its partition")
                     .allMatch(each -> each.isDone()
-                            || waitsInMemory(each)
+                            || each.unstable
                             || Objects.equals(each.records.ceiling(Math.max(each.start, each.offset())), each.bad));
 
-            stuck.bad = -1;
+            // An operator deletes the bad record, or repairs the code.
+            if (stuck.bad < stuck.end && random.nextBoolean()) {
+                stuck.start = Math.max(stuck.start, stuck.bad + 1);
+            } else {
+                stuck.bad = -1;
+            }
+            partitions.forEach(each -> each.endOpenTransaction(random.nextBoolean()));
             calls(CALLS);
             assertThat(partitions).as("all records and markers are committed").allMatch(ModelPartition::isDone);
             assertThat(partitions)
                     .as("no offset expires")
                     .allMatch(each -> each.committed == null || now - lastCommits.get(each.name) < 2_000 * MILLI);
-        }
-
-        /** A record that the brokers have deleted after its poll still needs its outputs. */
-        private boolean waitsInMemory(ModelPartition partition) {
-            return positions.all().stream()
-                    .anyMatch(each -> each.partition.equals(partition.name)
-                            && each.waiting() > 0
-                            && each.isBlocked()
-                            && each.suspects().from() == partition.bad);
         }
 
         private void calls(int count) {
@@ -148,6 +152,8 @@ class LoopSimulationTest {
                         .forEach((partition, before) -> positions
                                 .invalid(partition, before)
                                 .ifPresent(position -> searches.put(position, before)));
+                fetchUnstableOffsets();
+                nameLogStarts();
                 findStarts();
                 if (!settleDoubts() || !storePositions()) {
                     positions.failed(Map.of());
@@ -165,6 +171,9 @@ class LoopSimulationTest {
             for (int i = happens(3) ? random.nextInt(12) : 0; i > 0; i--) {
                 partition.append(random.nextInt(3) > 0);
             }
+            if (happens(6)) {
+                partition.endOpenTransaction(random.nextBoolean());
+            }
             if (happens(40)) {
                 partition.start = random.nextLong(partition.start, partition.end + 1);
             }
@@ -180,9 +189,10 @@ class LoopSimulationTest {
                     consumer.drop(partition.name);
                 }
                 if (!consumer.assigned.containsKey(partition.name) && random.nextBoolean()) {
-                    if (happens(2)) {
+                    if (!partition.unstable && happens(2)) {
                         partition.processElsewhere(random.nextInt(6));
                     }
+                    partition.unstable |= happens(5);
                     consumer.assigned.put(partition.name, partition);
                     positions.assigned(consumer, List.of(partition.name), topic -> false, now);
                 }
@@ -203,6 +213,33 @@ class LoopSimulationTest {
             int complete = oneAtATime && happens(4) ? random.nextInt(records.size() + 1) : records.size();
             records.stream().skip(complete).forEach(record -> record.headers().add("discarded", null));
             return complete;
+        }
+
+        /** The admin client can be late, or take a stable offset for an unstable one. */
+        private void fetchUnstableOffsets() {
+            for (var position : positions.in(Stage.UNSTABLE)) {
+                ModelPartition partition = model(position.partition);
+                if (partition.unstable || happens(2)) {
+                    seen.add("unstable");
+                } else if (partition.committed != null) {
+                    positions.continueAt(position, partition.committed);
+                } else {
+                    positions.withoutOffset(position);
+                    searches.put(position, -1L);
+                }
+            }
+            positions.in(Stage.FETCHING).stream()
+                    .filter(position -> model(position.partition).unstable ? !happens(2) : happens(10))
+                    .forEach(positions::unstable);
+        }
+
+        /** An answer can arrive in any stage. Even a wrong one must skip nothing. */
+        private void nameLogStarts() {
+            ModelPartition partition = partitions.get(random.nextInt(partitions.size()));
+            if (!happens(2)) {
+                positions.logStartsAt(
+                        partition.name, happens(4) ? random.nextLong(partition.end + 1) : partition.start);
+            }
         }
 
         private void findStarts() {
@@ -230,6 +267,10 @@ class LoopSimulationTest {
                     return false;
                 }
                 Set<TopicPartition> asked = positions.probe().keySet();
+                // This question waits for stable offsets.
+                partitions.stream()
+                        .filter(each -> asked.contains(each.name))
+                        .forEach(each -> each.endOpenTransaction(random.nextBoolean()));
                 Optional<Finding> finding = positions.answered(offsets(asked), repeated, now);
                 finding.ifPresent(found -> seen.add(found.name()));
                 if (finding.orElse(null) != Finding.NEEDS_PROBE) {
@@ -393,6 +434,7 @@ class LoopSimulationTest {
         @Override
         public void onAssigned(TopicPartition partition, long offset) {
             assertThat(awaitsOutcome).isFalse();
+            assertThat(model(partition).unstable).isFalse();
             assertThat(offset).isGreaterThanOrEqualTo(model(partition).offset());
             assertThat(safe.put(partition, model(partition).outputs)).isNull();
             counters.put(partition, model(partition).outputs);

@@ -35,12 +35,17 @@ final class ModelConsumer extends MockConsumer<String, String> {
         paused.remove(partition);
     }
 
-    /** Fetches some of the missing offsets. Returns the invalid positions, with -1 if the group has no offset. */
+    /**
+     * Fetches some of the missing offsets, but none while one of them is unstable. Returns the invalid positions, with
+     * -1 if the group has no offset.
+     */
     Map<TopicPartition, Long> updatePositions() {
         Map<TopicPartition, Long> invalid = new LinkedHashMap<>();
+        boolean stable =
+                assigned.values().stream().noneMatch(each -> each.unstable && !positions.containsKey(each.name));
         assigned.forEach((name, partition) -> {
             Long position = positions.get(name);
-            if (position == null && random.nextBoolean()) {
+            if (position == null && stable && random.nextBoolean()) {
                 OffsetAndMetadata offset = partition.stale != null ? partition.stale : partition.committed;
                 (offset == null ? invalid : positions).put(name, offset == null ? -1 : offset.offset());
             } else if (position != null

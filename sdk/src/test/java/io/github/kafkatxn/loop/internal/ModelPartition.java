@@ -21,6 +21,9 @@ final class ModelPartition {
     /** What a former coordinator reports. It has missed a commit in doubt, and answers until the member probes. */
     OffsetAndMetadata stale;
 
+    /** Whether a former owner has sent offsets, and its transaction is still open. */
+    boolean unstable;
+
     /** The number of committed outputs. Each has the next number. */
     int outputs;
 
@@ -44,6 +47,7 @@ final class ModelPartition {
 
     /** Commits an offset with the outputs of these records. */
     void commit(List<Long> inputs, OffsetAndMetadata offset) {
+        assertThat(unstable).as("an open transaction has offsets of %s", name).isFalse();
         assertThat(offset.offset()).as("the offset of %s never falls", name).isBetween(offset(), end);
         assertThat(inputs)
                 .as("the records before offset %d of %s", offset.offset(), name)
@@ -59,6 +63,15 @@ final class ModelPartition {
         long from = Math.max(start, offset());
         long to = Math.min(end, from + offsets);
         commit(List.copyOf(records.subSet(from, to)), new OffsetAndMetadata(to, "of another member"));
+    }
+
+    void endOpenTransaction(boolean commits) {
+        if (unstable) {
+            unstable = false;
+            if (commits) {
+                processElsewhere(3);
+            }
+        }
     }
 
     boolean isDone() {

@@ -286,6 +286,46 @@ class PositionsTest {
         assertThat(positions.offers().suspicion()).isPresent();
     }
 
+    /** Each attempt costs a fetch, and is the only way to notice that its partition has recovered. */
+    @ParameterizedTest
+    @ValueSource(ints = {24, 299})
+    void inALongOutageOnePartitionHasItsTurnEachSecond(int count) {
+        var all = IntStream.range(0, count)
+                .mapToObj(n -> new TopicPartition("in", n))
+                .toList();
+        consumer.assign(all);
+        positions.assigned(consumer, all, topic -> false, now);
+        begin();
+        all.forEach(partition -> positions.suspectNext(partition, BUG, now));
+
+        assertThat(failEachTurn(10)).hasSizeLessThan(20);
+
+        assertThat(failEachTurn(count)).containsExactlyInAnyOrderElementsOf(all);
+    }
+
+    /** The offsets 0 and 1 are markers, and the record asks for a long delay. */
+    @Test
+    void onlyTheDeletionOfTheFailedRecordReturnsItsPartitionToTheCommittedPosition() {
+        begin();
+        poll(A, 2, 6);
+        poll(B, 0, 1);
+        positions.suspect(
+                positions.offerFirst(1, now).get(0),
+                new SuspectRecords.Cause(BUG.failure(), Duration.ofHours(1), null),
+                now);
+
+        positions.logStartsAt(A, 2);
+        positions.logStartsAt(B, 1);
+        assertThat(take()).isEqualTo("1@0");
+        positions.committed(positions.offsets(), now);
+        assertThat(isRead(A)).isFalse();
+
+        positions.logStartsAt(A, 3);
+        assertThat(isRead(A)).isTrue();
+        assertThat(consumer.position(A)).isZero();
+        assertThat(positions.unstored(now + MINUTE)).isEmpty();
+    }
+
     @Test
     void theSuspicionOfACompactedRecordDoesNotPassToTheNextOne() {
         begin();
@@ -321,6 +361,18 @@ class PositionsTest {
         positions.revoked(List.of(A));
 
         assertThat(events).endsWith("in-0 revoked");
+    }
+
+    private List<TopicPartition> failEachTurn(int seconds) {
+        List<TopicPartition> turns = new ArrayList<>();
+        for (int step = 0; step < 4 * seconds; step++, now += 250 * MILLI) {
+            positions.prepare(consumer, false, now);
+            for (var position : positions.where(each -> !each.isPaused())) {
+                turns.add(position.partition);
+                positions.suspectNext(position.partition, BUG, now);
+            }
+        }
+        return turns;
     }
 
     private void failFirst() {

@@ -14,9 +14,13 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -102,6 +106,43 @@ class PositionFaultsTest extends PromiseFixture {
         assertThat(probe().committedValues(topics.out())).allMatch(value -> value.startsWith("1:"));
         failing.remove();
         assertExactlyOnce(topics);
+    }
+
+    /** The admin client finds the offset stable, but the coordinator refuses the consumer for longer than one call. */
+    @Test
+    @Tag("exhaustive")
+    void anOffsetThatALoopCannotFetchAfterATransactionOfAPeerIsNotMissing() {
+        Topics topics = withCommittedStart(topics(2));
+        feedAll(topics, 3);
+        try (var peer = openOffsets(topics, 2, 0)) {
+            var loop = (LoopApplication) start(copy(ApplicationKind.RECORD_LOOP, topics)
+                    .consumerProperty("group.protocol", "consumer")
+                    .consumerProperty("client.id", topics.group()));
+            whileRunning(loop, () -> probe().committedValues(topics.out()).size() == 3);
+            AtomicInteger callsBefore = new AtomicInteger(Integer.MAX_VALUE);
+            FaultRule refused = cluster()
+                    .faults()
+                    .on(ApiKey.OFFSET_FETCH)
+                    .clientId(topics.group())
+                    .everyTime()
+                    .changeAnswer(OffsetFetchResponseData.class, answer -> {
+                        var topic = answer.groups().get(0).topics().get(0);
+                        var partitions = topic.partitions();
+                        // Only the consumer asks by topic id. It also repeats its first request, for both partitions.
+                        if (!topic.topicId().equals(Uuid.ZERO_UUID) && partitions.size() == 1) {
+                            partitions.get(0).setCommittedOffset(-1).setErrorCode(Errors.UNKNOWN_TOPIC_ID.code());
+                            callsBefore.compareAndSet(
+                                    Integer.MAX_VALUE, loop.results().size());
+                        }
+                    });
+
+            peer.commitTransaction();
+            whileRunning(loop, () -> loop.results().size() > callsBefore.get());
+            refused.remove();
+        }
+
+        topics.fed().removeAll(List.of("0:0000", "0:0001"));
+        assertCopied(topics);
     }
 
     /**

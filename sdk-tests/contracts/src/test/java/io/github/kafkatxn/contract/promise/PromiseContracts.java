@@ -17,6 +17,9 @@ public abstract class PromiseContracts {
     class DeletedInputTopic extends DeletedInputTopicContract {}
 
     @Nested
+    class WaitingPartition extends WaitingPartitionContract {}
+
+    @Nested
     class Members extends MembersContract {}
 
     @Nested

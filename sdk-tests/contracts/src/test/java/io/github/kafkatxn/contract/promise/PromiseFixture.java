@@ -15,9 +15,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.provider.Arguments;
@@ -144,13 +148,32 @@ abstract class PromiseFixture extends ProcessorFixture {
 
     /** {@return a producer whose transaction has a record, and a timeout that outlasts the test} */
     KafkaProducer<String, String> openTransaction(String id, String topic) {
+        var producer = beginTransaction(id);
+        assertThat(producer.send(new ProducerRecord<>(topic, "0:uncommitted"))).succeedsWithin(Duration.ofMinutes(1));
+        return producer;
+    }
+
+    /** {@return the producer of a peer that has sent this offset for some partitions, and has not committed} */
+    KafkaProducer<String, String> openOffsets(Topics topics, long offset, Integer... partitions) {
+        Map<String, Object> config = new HashMap<>(target().adminConfig());
+        config.put("group.id", topics.group());
+        var producer = beginTransaction(unique("peer"));
+        try (var outsider = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            producer.sendOffsetsToTransaction(
+                    Stream.of(partitions)
+                            .collect(Collectors.toMap(topics::partition, each -> new OffsetAndMetadata(offset))),
+                    outsider.groupMetadata());
+        }
+        return producer;
+    }
+
+    private KafkaProducer<String, String> beginTransaction(String id) {
         Map<String, Object> config = new HashMap<>(target().adminConfig());
         config.put("transactional.id", id);
         config.put("transaction.timeout.ms", 900_000);
         var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
         producer.initTransactions();
         producer.beginTransaction();
-        assertThat(producer.send(new ProducerRecord<>(topic, "0:uncommitted"))).succeedsWithin(Duration.ofMinutes(1));
         return producer;
     }
 }

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.internal.client.CommittedOffsets;
 import io.github.kafkatxn.internal.group.PartitionStart.Reason;
 import io.github.kafkatxn.internal.topic.FirstStarts;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
@@ -119,7 +120,7 @@ final class GroupPositions {
                 ids.getOrDefault(partition.topic(), Optional.empty()).isEmpty());
         Map<TopicPartition, OffsetAndMetadata> committed = partitions.isEmpty()
                 ? Map.of()
-                : detector.withoutOldOffsets(member.consumer().committed(partitions, CALL_TIMEOUT), ids);
+                : detector.withoutOldOffsets(CommittedOffsets.fetch(member.consumer(), partitions, CALL_TIMEOUT), ids);
         for (PartitionQueue old : outdated) {
             TopicPartition partition = old.partition;
             Optional<Uuid> id = ids.getOrDefault(partition.topic(), Optional.empty());
