@@ -16,16 +16,19 @@ final class Trickle {
     private final boolean adapts;
     private final MemoryBudget memory;
     private final Scheduler scheduler;
+    private final AcquisitionSize acquisitions;
     private long pollAt = Times.AT_ONCE;
 
-    Trickle(CoreSettings settings, MemoryBudget memory, Scheduler scheduler) {
+    Trickle(CoreSettings settings, MemoryBudget memory, Scheduler scheduler, AcquisitionSize acquisitions) {
         this.adapts = settings.adaptsInterval();
         this.memory = memory;
         this.scheduler = scheduler;
+        this.acquisitions = acquisitions;
     }
 
+    /** A share group has few records even during a backlog, and its next ones can depend on the commit. */
     private boolean applies() {
-        return adapts && memory.hasAtMost(BYTES);
+        return adapts && !acquisitions.isInUse() && memory.hasAtMost(BYTES);
     }
 
     /**

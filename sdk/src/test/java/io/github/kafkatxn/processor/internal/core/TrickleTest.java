@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -89,6 +90,27 @@ class TrickleTest extends CoreFixture {
 
         assertThat(core.input().pollAt()).isEqualTo(Times.AT_ONCE);
         assertThat(step(next)).isInstanceOf(SendStep.Send.class);
+    }
+
+    @Test
+    void aShareGroupCommitsSoonAfterTheLastRecordOfAnAcquisitionHasFailed() {
+        core.input().acquired(List.of(shared(0), shared(1)), now);
+        transformNext();
+        TransactionContents transaction = begin();
+        assertThat(step(transaction)).isInstanceOf(SendStep.Send.class);
+        long alarm = ((SendStep.Wait) step(transaction)).until();
+        long changes = core.changes();
+
+        failNext(OUTAGE, 0);
+
+        long wakesAt = core.changes() == changes ? alarm : now;
+        assertThat(wakesAt - now).isLessThanOrEqualTo(millis(2));
+        assertThat(step(transaction)).isInstanceOf(SendStep.End.class);
+    }
+
+    private BufferedRecord shared(long offset) {
+        return new BufferedRecord(
+                assign("in", PartitionRules.SHARED_RECORD), new ConsumerRecord<>("in", 0, offset, null, null));
     }
 
     private TransactionContents handedOver() {
