@@ -191,13 +191,21 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
         return new TransactionMetrics(registry, tags, clientTags, new ClientMeters.RefreshScheduler());
     }
 
-    /** Only for the library itself. This method is no part of the API. */
+    /**
+     * Only for the library itself. This method is no part of the API.
+     *
+     * @hidden
+     */
     @Override
     public void attach(StatusSource source) {
         status.attach(source);
     }
 
-    /** Only for the library itself. This method is no part of the API. */
+    /**
+     * Only for the library itself. This method is no part of the API.
+     *
+     * @hidden
+     */
     @Override
     public void ignoreStatusSources() {
         status.close();
