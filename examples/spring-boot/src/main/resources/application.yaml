@@ -20,6 +20,7 @@ management:
   server:
     port: 8081
     address: 127.0.0.1
+  tracing.exemplars.include: none # Prometheus 2.42 rejects a whole scrape that has exemplars
   endpoints.web.exposure.include: health, prometheus, kafkatxn, deadletters
   endpoint:
     kafkatxn.access: unrestricted

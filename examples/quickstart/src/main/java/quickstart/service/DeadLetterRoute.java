@@ -22,6 +22,8 @@ final class DeadLetterRoute implements HttpHandler {
     static final String TOKEN = "monitoring.token";
 
     private static final String BEARER = "Bearer ";
+    private static final String NO_BLOCKER = " does not block its partition. See /health."
+            + " If it shows OPEN_TRANSACTION, end that transaction instead; the log says how.";
     private static final Pattern RECORD = Pattern.compile(PATH + "/([\\w.-]{1,249})-(\\d{1,9})/(\\d{1,18})");
 
     private final ExactlyOnceProcessor processor;
@@ -69,7 +71,7 @@ final class DeadLetterRoute implements HttpHandler {
                 case WRITTEN -> respond(exchange, 200, record + " is a dead letter.");
                 case PENDING -> respond(exchange, 202, record + " has no outcome yet. Repeat the request.");
                 case NOT_ASSIGNED -> respond(exchange, 409, "This instance does not own " + partition + ".");
-                case NOT_BLOCKING -> respond(exchange, 409, record + " does not block its partition. See /health.");
+                case NOT_BLOCKING -> respond(exchange, 409, record + NO_BLOCKER);
                 case ALREADY_PROCESSED -> respond(exchange, 409, record + " already has a result.");
             }
         } catch (InterruptedException stopped) {

@@ -257,6 +257,7 @@ class AlertRulesTest {
         Scrape suspended = scrapeWhen(scrape -> scrape.sum("suspended") > 0);
 
         alerts.assertFire(healthy.repeat(3, suspended, suspended), "TooManyDeadLetters");
+        alerts.assertNever(healthy.repeat(10, suspended, suspended), "Outage");
     }
 
     private void failure() throws Exception {

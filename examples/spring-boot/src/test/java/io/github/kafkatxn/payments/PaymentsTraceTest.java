@@ -57,7 +57,23 @@ class PaymentsTraceTest {
                         .containsEntry("traceId", traceparent[1])
                         .containsEntry("kafka.topic", "orders");
             });
+            assertThat(openMetrics(application).lines())
+                    .as("Prometheus 2.42 rejects a scrape in which a count has an exemplar")
+                    .filteredOn(line -> line.startsWith("kafka_txn_create_seconds_count"))
+                    .isNotEmpty()
+                    .noneMatch(line -> line.contains("trace_id"));
         }
+    }
+
+    /** Asks for the format that Prometheus prefers. The default format has no exemplars. */
+    private static String openMetrics(ConfigurableApplicationContext application) throws Exception {
+        String port = application.getEnvironment().getProperty("local.management.port");
+        HttpRequest scrape = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/actuator/prometheus"))
+                .header("Accept", "application/openmetrics-text;version=1.0.0")
+                .build();
+        return HttpClient.newHttpClient()
+                .send(scrape, HttpResponse.BodyHandlers.ofString())
+                .body();
     }
 
     private ConfigurableApplicationContext start() {

@@ -31,6 +31,10 @@ record Promtool(Path folder) {
         check(".+", List.of(alerts), instance);
     }
 
+    void assertNever(Timeline instance, String alert) throws Exception {
+        check(alert, List.of(), instance);
+    }
+
     void assertSilent(Timeline... instances) throws Exception {
         check(".+", List.of(), instances);
     }
