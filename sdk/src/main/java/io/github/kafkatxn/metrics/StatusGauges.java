@@ -50,9 +50,11 @@ final class StatusGauges {
     }
 
     private double stuckSeconds() {
-        return StuckPartitions.longestSeconds(sources.active().stream()
-                .flatMap(source -> source.partitions().get().stream())
-                .toList());
+        return StuckPartitions.longestSeconds(
+                System.currentTimeMillis(),
+                sources.active().stream()
+                        .flatMap(source -> source.partitions().get().stream())
+                        .toList());
     }
 
     synchronized void close() {

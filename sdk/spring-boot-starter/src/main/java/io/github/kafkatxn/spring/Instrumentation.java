@@ -72,7 +72,7 @@ final class Instrumentation implements AutoCloseable {
     }
 
     private static double stuckSeconds(ManagedProcessor processor) {
-        return StuckPartitions.longestSeconds(processor.partitions());
+        return StuckPartitions.longestSeconds(System.currentTimeMillis(), processor.partitions());
     }
 
     private Optional<TransactionMetrics> metrics(String name) {

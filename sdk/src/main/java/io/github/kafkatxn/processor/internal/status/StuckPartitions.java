@@ -19,12 +19,11 @@ public final class StuckPartitions {
     }
 
     /** {@return the longest time for which one of the partitions has been stuck, or 0} */
-    public static double longestSeconds(List<PartitionStatus> partitions) {
-        long now = System.currentTimeMillis();
+    public static double longestSeconds(long nowMillis, List<PartitionStatus> partitions) {
         return partitions.stream()
                 .flatMap(partition -> Stream.ofNullable(partition.waiting()))
                 .filter(StuckPartitions::isStuck)
-                .mapToDouble(wait -> (now - wait.since().toEpochMilli()) / 1000.0)
+                .mapToDouble(wait -> (nowMillis - wait.since().toEpochMilli()) / 1000.0)
                 .reduce(0, Math::max);
     }
 }
