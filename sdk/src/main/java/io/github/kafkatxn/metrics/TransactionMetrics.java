@@ -197,6 +197,7 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
      * @hidden
      */
     @Override
+    @SuppressWarnings("InvalidBlockTag") // Javadoc allows this tag on a method.
     public void attach(StatusSource source) {
         status.attach(source);
     }
@@ -207,6 +208,7 @@ public final class TransactionMetrics implements TransactionListener, ProcessorL
      * @hidden
      */
     @Override
+    @SuppressWarnings("InvalidBlockTag") // Javadoc allows this tag on a method.
     public void ignoreStatusSources() {
         status.close();
     }
