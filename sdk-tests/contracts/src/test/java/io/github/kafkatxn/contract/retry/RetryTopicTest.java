@@ -49,6 +49,8 @@ class RetryTopicTest {
             Database database = Databases.create();
             Map<String, AtomicInteger> attempts = new ConcurrentHashMap<>();
             RecordTransform<String, String> transform = (record, outputs) -> {
+                // Attempts before a crash count too, so only a record that always fails is sure to reach each step.
+                Checks.require(record.offset() < 5, "never succeeds");
                 Checks.require(
                         attempts.computeIfAbsent(record.value(), value -> new AtomicInteger())
                                         .incrementAndGet()
