@@ -27,7 +27,7 @@ public abstract class ProcessorFencingContract extends ProcessorFixture {
         CountDownLatch transforming = new CountDownLatch(1);
         CountDownLatch fenced = new CountDownLatch(1);
 
-        ExactlyOnceProcessor processor = start(withLongTimeouts(settings(topics, Protocol.CONSUMER, events))
+        ExactlyOnceProcessor processor = start(withLongTimeouts(settings(topics, newestProtocol(), events))
                 .instance("a")
                 .on(topics.input(), topics.copyHeldAt("1:0005", transforming, fenced)));
         feed(topics, 1, 10);
@@ -51,7 +51,7 @@ public abstract class ProcessorFencingContract extends ProcessorFixture {
     void bothProducersAreReplacedIfTheyAreFencedOnAnIdleTopic() {
         Topics topics = topics(1);
         ProcessorEvents events = new ProcessorEvents();
-        start(withLongTimeouts(settings(topics, Protocol.CONSUMER, events))
+        start(withLongTimeouts(settings(topics, newestProtocol(), events))
                 .instance("a")
                 .on(topics.input(), topics.copy()));
         feed(topics, 0, 1);
@@ -85,7 +85,7 @@ public abstract class ProcessorFencingContract extends ProcessorFixture {
     private Set<String> transactionalIds(String group, String instance) {
         Topics topics = new Topics(group, topic("in", 1), topic("out", 1), topic("dead", 1), 1);
         ProcessorEvents events = new ProcessorEvents();
-        start(settings(topics, Protocol.CONSUMER, events).instance(instance).on(topics.input(), topics.copy()));
+        start(settings(topics, newestProtocol(), events).instance(instance).on(topics.input(), topics.copy()));
         for (int i = 0; i < 3; i++) {
             feed(topics, 0, 1);
             assertCopied(topics);

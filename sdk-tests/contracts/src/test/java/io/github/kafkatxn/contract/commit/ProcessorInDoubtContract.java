@@ -33,7 +33,7 @@ public abstract class ProcessorInDoubtContract extends ProcessorFixture {
     void aCommitSucceedsIfItsResponseArrivesLate() {
         Topics topics = topics(1);
         ProcessorEvents events = new ProcessorEvents();
-        start(withLongTimeouts(settingsWithClientId(topics, Protocol.CONSUMER, events))
+        start(withLongTimeouts(settingsWithClientId(topics, newestProtocol(), events))
                 .producerProperty("max.block.ms", 1_500)
                 .on(topics.input(), topics.copy()));
         useBothProducers(topics);
@@ -103,7 +103,7 @@ public abstract class ProcessorInDoubtContract extends ProcessorFixture {
     void theNextInstanceContinuesAfterAnUnansweredCommit() {
         Topics topics = topics(1);
         ProcessorEvents events = new ProcessorEvents();
-        ExactlyOnceProcessor processor = start(settingsWithClientId(topics, Protocol.CONSUMER, events)
+        ExactlyOnceProcessor processor = start(settingsWithClientId(topics, newestProtocol(), events)
                 .shutdownTimeout(Duration.ofSeconds(4))
                 .on(topics.input(), topics.copy()));
         useBothProducers(topics);
@@ -111,7 +111,7 @@ public abstract class ProcessorInDoubtContract extends ProcessorFixture {
         withoutResponsesToCommits(topics, events, processor::close);
 
         assertThat(awaitStop(processor)).matches(StopReason::isRequested);
-        start(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
+        start(settings(topics, newestProtocol()).on(topics.input(), topics.copy()));
         assertExactlyOnce(topics);
     }
 

@@ -41,7 +41,7 @@ public abstract class ProcessorDeadLetterContract extends ProcessorFixture {
         ProcessorEvents events = new ProcessorEvents();
         AtomicInteger attempts = new AtomicInteger();
 
-        start(withLongTimeouts(settings(topics, Protocol.CONSUMER, events))
+        start(withLongTimeouts(settings(topics, newestProtocol(), events))
                 .maxAttempts(4)
                 .on(topics.input(), (record, outputs) -> {
                     outputs.send(topics.output(), record.key(), record.value());
@@ -82,7 +82,7 @@ public abstract class ProcessorDeadLetterContract extends ProcessorFixture {
         Topics topics = fedTopics();
         AtomicInteger attempts = new AtomicInteger();
 
-        start(settings(topics, Protocol.CONSUMER).on(topics.input(), (record, outputs) -> {
+        start(settings(topics, newestProtocol()).on(topics.input(), (record, outputs) -> {
             if (record.value().equals(BAD)) {
                 attempts.incrementAndGet();
                 throw new RejectedRecordException("unknown currency");
@@ -109,7 +109,7 @@ public abstract class ProcessorDeadLetterContract extends ProcessorFixture {
                 value -> unique(unique("key")));
 
         ExactlyOnceProcessor processor =
-                start(settings(topics, Protocol.CONSUMER).on(topics.input(), failingAtTheBadRecord(topics)));
+                start(settings(topics, newestProtocol()).on(topics.input(), failingAtTheBadRecord(topics)));
         StopReason reason = awaitStop(processor);
 
         assertThat(reason.kind()).isEqualTo(Kind.POISON_RECORD);
@@ -118,7 +118,7 @@ public abstract class ProcessorDeadLetterContract extends ProcessorFixture {
         assertThat(committedRecords(topics)).isLessThanOrEqualTo(7);
 
         limitMessages(topics.deadLetters(), 1_000_000);
-        start(settings(topics, Protocol.CONSUMER).on(topics.input(), failingAtTheBadRecord(topics)));
+        start(settings(topics, newestProtocol()).on(topics.input(), failingAtTheBadRecord(topics)));
         assertOnlyTheBadRecordIsADeadLetter(topics);
     }
 
@@ -161,14 +161,14 @@ public abstract class ProcessorDeadLetterContract extends ProcessorFixture {
         Topics topics = topics(1);
         feed(topics, 0, 20);
 
-        ExactlyOnceProcessor processor = start(withLongTimeouts(withoutDeadLetters(topics, Protocol.CONSUMER))
+        ExactlyOnceProcessor processor = start(withLongTimeouts(withoutDeadLetters(topics, newestProtocol()))
                 .on(topics.input(), failingAtTheBadRecord(topics)));
         StopReason reason = awaitStop(processor);
 
         assertThat(reason.kind()).isEqualTo(Kind.POISON_RECORD);
         assertThat(reason.message()).contains("cannot do", topics.in() + "-0", "offset 7");
         assertThat(committedRecords(topics)).isEqualTo(7);
-        start(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
+        start(settings(topics, newestProtocol()).on(topics.input(), topics.copy()));
         assertExactlyOnce(topics);
     }
 
@@ -185,7 +185,7 @@ public abstract class ProcessorDeadLetterContract extends ProcessorFixture {
         Topics topics = fedTopics();
         ProcessorEvents events = new ProcessorEvents();
 
-        start(withLongTimeouts(settings(topics, Protocol.CONSUMER, events))
+        start(withLongTimeouts(settings(topics, newestProtocol(), events))
                 .producerProperty("max.request.size", 2_000)
                 .on(topics.input(), (record, outputs) -> {
                     if (!record.value().equals(BAD)) {
@@ -213,7 +213,7 @@ public abstract class ProcessorDeadLetterContract extends ProcessorFixture {
         limitMessages(strict.name(), 2_000);
         AtomicInteger attempts = new AtomicInteger();
 
-        start(settings(topics, Protocol.CONSUMER).on(topics.input(), (record, outputs) -> {
+        start(settings(topics, newestProtocol()).on(topics.input(), (record, outputs) -> {
             if (record.value().equals(BAD)) {
                 attempts.incrementAndGet();
                 outputs.send(strict, record.key(), LARGE);
@@ -232,7 +232,7 @@ public abstract class ProcessorDeadLetterContract extends ProcessorFixture {
         Topics topics = fedTopics();
         limitMessages(topics.out(), 2_000);
 
-        start(settings(topics, Protocol.CONSUMER).maxAttempts(1).on(topics.input(), (record, outputs) -> {
+        start(settings(topics, newestProtocol()).maxAttempts(1).on(topics.input(), (record, outputs) -> {
             outputs.send(topics.output(), record.key(), record.value());
             if (record.value().equals(BAD)) {
                 outputs.send(topics.output(), record.key(), LARGE);
@@ -249,7 +249,7 @@ public abstract class ProcessorDeadLetterContract extends ProcessorFixture {
         Topic<String, String> output =
                 Topic.of(topics.out(), Serdes::String, ProcessorDeadLetterContract::failingSerde);
 
-        start(settings(topics, Protocol.CONSUMER).on(topics.input(), (record, outputs) -> {
+        start(settings(topics, newestProtocol()).on(topics.input(), (record, outputs) -> {
             try {
                 outputs.send(output, record.key(), record.value());
             } catch (SerializationException e) {
@@ -266,7 +266,7 @@ public abstract class ProcessorDeadLetterContract extends ProcessorFixture {
         Topic<String, String> input = Topic.of(topics.in(), Serdes::String, ProcessorDeadLetterContract::failingSerde);
         ProcessorEvents events = new ProcessorEvents();
 
-        start(settings(topics, Protocol.CONSUMER, events).on(input, topics.copy()));
+        start(settings(topics, newestProtocol(), events).on(input, topics.copy()));
 
         assertOnlyTheBadRecordIsADeadLetter(topics);
         assertThat(events.retries()).isEmpty();

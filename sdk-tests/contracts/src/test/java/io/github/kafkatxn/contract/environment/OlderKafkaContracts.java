@@ -59,13 +59,13 @@ abstract class OlderKafkaContracts {
         ApacheKafka kafka = ApacheKafka.builder()
                 .libs(libs)
                 .transactionVersion(transactionVersion)
-                // The default of later releases.
-                .brokerProperty("group.coordinator.rebalance.protocols", "classic,consumer")
                 .quickStart()
                 .relayed()
                 .longBrokerSessionTimeout()
                 .start();
-        target = new ApacheKafkaTarget(kafka, transactionVersion, null);
+        // Kafka 3 has the consumer protocol only as a preview, with which a commit can hang forever (KAFKA-17877).
+        boolean hasConsumerProtocol = !version.startsWith("3.");
+        target = new ApacheKafkaTarget(kafka, transactionVersion, null, hasConsumerProtocol);
     }
 
     /** The producer uses the highest version that the release supports, and reports the path. */

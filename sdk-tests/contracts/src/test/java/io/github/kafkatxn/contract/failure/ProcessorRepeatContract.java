@@ -64,7 +64,7 @@ public abstract class ProcessorRepeatContract extends ProcessorFixture {
         Map<String, Long> last = new ConcurrentHashMap<>();
         List<String> skipped = new CopyOnWriteArrayList<>();
 
-        start(settings(topics, Protocol.CONSUMER).lanes(2).on(topics.input(), (record, outputs) -> {
+        start(settings(topics, newestProtocol()).lanes(2).on(topics.input(), (record, outputs) -> {
             outputs.send(topics.output(), record.key(), record.value());
             if (failures.merge(record.value(), -1, Integer::sum) >= 0) {
                 throw new IllegalStateException("not yet");
@@ -92,7 +92,7 @@ public abstract class ProcessorRepeatContract extends ProcessorFixture {
         Set<String> running = ConcurrentHashMap.newKeySet();
         List<String> together = new CopyOnWriteArrayList<>();
 
-        start(settings(topics, Protocol.CONSUMER).parallelism(8, order).on(topics.input(), (record, outputs) -> {
+        start(settings(topics, newestProtocol()).parallelism(8, order).on(topics.input(), (record, outputs) -> {
             String key = record.partition() + (order == TransformOrder.PARTITION ? "" : record.key());
             if (order != TransformOrder.NONE && !running.add(key)) {
                 together.add(record.value());
@@ -149,7 +149,7 @@ public abstract class ProcessorRepeatContract extends ProcessorFixture {
         CountDownLatch paused = new CountDownLatch(1);
         feedAll(topics, 30);
 
-        start(withShortDeliveryTimeout(settings(topics, Protocol.CONSUMER, events))
+        start(withShortDeliveryTimeout(settings(topics, newestProtocol(), events))
                 .on(topics.input(), (record, outputs) -> {
                     calls.merge(record.value(), 1, Integer::sum);
                     outputs.send(topics.output(), record.key(), record.value());
@@ -180,7 +180,7 @@ public abstract class ProcessorRepeatContract extends ProcessorFixture {
         CountDownLatch paused = new CountDownLatch(1);
         feed(topics, 0, 5);
 
-        start(settings(topics, Protocol.CONSUMER, events)
+        start(settings(topics, newestProtocol(), events)
                 .maxAttempts(1)
                 .producerProperty("transaction.timeout.ms", 1_000)
                 .producerProperty("max.block.ms", 500)
@@ -253,7 +253,7 @@ public abstract class ProcessorRepeatContract extends ProcessorFixture {
         feed(topics, 0, 10);
         CountDownLatch never = new CountDownLatch(1);
 
-        start(settings(topics, Protocol.CONSUMER)
+        start(settings(topics, newestProtocol())
                 .maxAttempts(2)
                 .transformTimeout(Duration.ofSeconds(1))
                 .on(topics.input(), (record, outputs) -> {

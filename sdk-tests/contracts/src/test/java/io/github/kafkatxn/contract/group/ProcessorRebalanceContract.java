@@ -95,7 +95,7 @@ public abstract class ProcessorRebalanceContract extends ProcessorFixture {
         await(transforming);
         // With transaction version 1, a commit that overlaps the change of the generation is repeated.
         eventually("the commit of the earlier records").until(() -> events.processed() == 5);
-        // Kafka 3.9 can move the partition to this member.
+        // The assignor may move the partition to this member.
         start(settings(topics, protocol)
                 .consumerProperty("interceptor.classes", PolledOffsets.class.getName())
                 .on(topics.input(), topics.copy()));

@@ -145,7 +145,7 @@ abstract class ProcessorBasicsContract extends ProcessorFixture {
         feed(texts, 0, 20);
         feed(bytes, 0, 20);
 
-        start(settings(texts, Protocol.CONSUMER)
+        start(settings(texts, newestProtocol())
                 .on(texts.input(), texts.copy())
                 .on(rawInput, (record, outputs) -> outputs.send(rawOutput, record.key(), record.value())));
 

@@ -39,7 +39,7 @@ abstract class ProcessorUsageContract extends ProcessorFixture {
         ProcessorEvents events = new ProcessorEvents();
         ThrowingListener throwing = new ThrowingListener();
 
-        start(settings(topics, Protocol.CONSUMER)
+        start(settings(topics, newestProtocol())
                 .listener(throwing)
                 .listener(events)
                 .maxAttempts(2)
@@ -61,7 +61,7 @@ abstract class ProcessorUsageContract extends ProcessorFixture {
         Topics topics = topics(1);
         feed(topics, 0, 10);
 
-        start(settings(topics, Protocol.CONSUMER).on(topics.input(), (record, outputs) -> {
+        start(settings(topics, newestProtocol()).on(topics.input(), (record, outputs) -> {
             if (record.offset() == 4) {
                 CompletableFuture.runAsync(() -> outputs.send(topics.output(), record.key(), record.value()))
                         .exceptionally(thrown -> null)
@@ -84,7 +84,7 @@ abstract class ProcessorUsageContract extends ProcessorFixture {
         AtomicReference<@Nullable Outputs> lastOutputs = new AtomicReference<>();
 
         ExactlyOnceProcessor processor =
-                start(settings(topics, Protocol.CONSUMER).on(topics.input(), (record, outputs) -> {
+                start(settings(topics, newestProtocol()).on(topics.input(), (record, outputs) -> {
                     outputs.send(topics.output(), record.key(), record.value());
                     lastOutputs.set(outputs);
                 }));
@@ -101,7 +101,7 @@ abstract class ProcessorUsageContract extends ProcessorFixture {
         assertThat(reason.message())
                 .contains("Outputs was used by thread", "offset 9", "committed without their outputs");
         feed(topics, 0, 10);
-        start(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
+        start(settings(topics, newestProtocol()).on(topics.input(), topics.copy()));
         assertExactlyOnce(topics);
     }
 
@@ -113,7 +113,7 @@ abstract class ProcessorUsageContract extends ProcessorFixture {
         CountDownLatch rejected = new CountDownLatch(1);
         AtomicReference<CompletableFuture<Void>> late = new AtomicReference<>();
 
-        Processor processor = start(settings(topics, Protocol.CONSUMER).on(topics.input(), (record, outputs) -> {
+        Processor processor = start(settings(topics, newestProtocol()).on(topics.input(), (record, outputs) -> {
             outputs.send(topics.output(), record.key(), record.value());
             if (record.offset() == 0) {
                 late.set(CompletableFuture.runAsync(() -> {
@@ -144,7 +144,7 @@ abstract class ProcessorUsageContract extends ProcessorFixture {
         Topics topics = topics(1);
         feed(topics, 0, 1);
 
-        ExactlyOnceProcessor processor = start(settings(topics, Protocol.CONSUMER)
+        ExactlyOnceProcessor processor = start(settings(topics, newestProtocol())
                 .producerProperty("interceptor.classes", ActionOnAcknowledgement.class.getName())
                 .on(topics.input(), (record, outputs) -> {
                     outputs.send(topics.output(), record.key(), record.value());
@@ -167,7 +167,7 @@ abstract class ProcessorUsageContract extends ProcessorFixture {
         feed(topics, 0, 20);
         ProcessorEvents events = new ProcessorEvents();
 
-        start(settings(topics, Protocol.CONSUMER, events).on(topics.input(), (record, outputs) -> {}));
+        start(settings(topics, newestProtocol(), events).on(topics.input(), (record, outputs) -> {}));
 
         awaitLagZero(topics);
         eventually("the events of all records").until(() -> events.processed() == 20);
@@ -183,7 +183,7 @@ abstract class ProcessorUsageContract extends ProcessorFixture {
         feed(topics, 0, 5);
         AtomicInteger headers = new AtomicInteger();
 
-        start(settings(topics, Protocol.CONSUMER).on(topics.input(), (record, outputs) -> {
+        start(settings(topics, newestProtocol()).on(topics.input(), (record, outputs) -> {
             headers.addAndGet(record.headers().toArray().length);
             record.headers().add("attempt", new byte[] {1});
             throw new IllegalStateException("always");

@@ -144,7 +144,7 @@ abstract class StaleGroupMetadataContract extends ProducerFixture {
     private KafkaConsumer<String, String> join(String protocol, String group, String topic, Map<String, Object> more) {
         Map<String, Object> config = new HashMap<>(target().clientConfig());
         config.put("group.id", group);
-        config.put("group.protocol", protocol);
+        config.put("group.protocol", groupProtocol(protocol));
         config.put("enable.auto.commit", false);
         config.put("fetch.max.wait.ms", 20);
         if (protocol.equals("classic")) {

@@ -117,8 +117,8 @@ abstract class MembersContract extends PromiseFixture {
         List<Application> both = new ArrayList<>();
 
         for (int i = 0; i < 2; i++) {
-            both.add(start(
-                    settings(kind, topics, Protocol.CONSUMER).instance("a").on(topics.input(), topics.copy())));
+            both.add(
+                    start(settings(kind, topics, newestProtocol()).instance("a").on(topics.input(), topics.copy())));
         }
         eventually("the end of one of them").until(() -> {
             feedAll(topics, 3);

@@ -10,7 +10,6 @@ import io.github.kafkatxn.processor.StopReason;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -71,7 +70,7 @@ abstract class PromiseFixture extends ProcessorFixture {
                 .producerProperty("max.block.ms", 1_500)
                 .consumerProperty("metadata.max.age.ms", 1_000)
                 .consumerProperty("max.poll.interval.ms", 20_000)
-                .consumerProperty("group.protocol", protocol.name().toLowerCase(Locale.ROOT));
+                .consumerProperty("group.protocol", groupProtocol(protocol.name()));
         return protocol == Protocol.CLASSIC
                 ? setup.consumerProperty("session.timeout.ms", 10_000).consumerProperty("heartbeat.interval.ms", 300)
                 : setup;

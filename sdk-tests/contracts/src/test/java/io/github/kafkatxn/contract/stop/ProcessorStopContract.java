@@ -111,7 +111,7 @@ public abstract class ProcessorStopContract extends ProcessorFixture {
         CountDownLatch transforming = new CountDownLatch(1);
         CountDownLatch never = new CountDownLatch(1);
 
-        ExactlyOnceProcessor processor = start(settings(topics, Protocol.CONSUMER)
+        ExactlyOnceProcessor processor = start(settings(topics, newestProtocol())
                 .shutdownTimeout(Duration.ofSeconds(4))
                 .on(topics.input(), (record, outputs) -> {
                     outputs.send(topics.output(), record.key(), record.value());
@@ -122,7 +122,7 @@ public abstract class ProcessorStopContract extends ProcessorFixture {
         processor.close();
 
         assertThat(awaitStop(processor).isRequested()).isTrue();
-        start(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
+        start(settings(topics, newestProtocol()).on(topics.input(), topics.copy()));
         assertExactlyOnce(topics);
     }
 
@@ -134,7 +134,7 @@ public abstract class ProcessorStopContract extends ProcessorFixture {
         Semaphore mayEnd = new Semaphore(0);
         AtomicReference<@Nullable StopReason> reason = new AtomicReference<>();
 
-        ExactlyOnceProcessor processor = create(settings(topics, Protocol.CONSUMER)
+        ExactlyOnceProcessor processor = create(settings(topics, newestProtocol())
                 .shutdownTimeout(Duration.ofSeconds(2))
                 .on(topics.input(), (record, outputs) -> {
                     transforming.countDown();
@@ -163,7 +163,7 @@ public abstract class ProcessorStopContract extends ProcessorFixture {
         CountDownLatch transforming = new CountDownLatch(1);
         CountDownLatch paused = new CountDownLatch(1);
 
-        ExactlyOnceProcessor processor = start(settings(topics, Protocol.CONSUMER)
+        ExactlyOnceProcessor processor = start(settings(topics, newestProtocol())
                 .instance("a")
                 .producerProperty("transaction.timeout.ms", 12_000)
                 .producerProperty("delivery.timeout.ms", 10_000)
@@ -176,7 +176,7 @@ public abstract class ProcessorStopContract extends ProcessorFixture {
             assertThat(processor.stopReason().map(StopReason::isRequested)).hasValue(true);
         });
 
-        start(settings(topics, Protocol.CONSUMER).instance("a").on(topics.input(), topics.copy()));
+        start(settings(topics, newestProtocol()).instance("a").on(topics.input(), topics.copy()));
         assertExactlyOnce(topics);
     }
 
@@ -184,7 +184,7 @@ public abstract class ProcessorStopContract extends ProcessorFixture {
     void aStopEndsTheWaitForTheFirstBroker() throws InterruptedException {
         Topics topics = topics(1);
 
-        ExactlyOnceProcessor processor = start(settings(topics, Protocol.CONSUMER)
+        ExactlyOnceProcessor processor = start(settings(topics, newestProtocol())
                 .clientProperty("bootstrap.servers", "127.0.0.1:1")
                 .shutdownTimeout(Duration.ofSeconds(80))
                 .producerProperty("transaction.timeout.ms", 30_000)
@@ -209,7 +209,7 @@ public abstract class ProcessorStopContract extends ProcessorFixture {
         AtomicReference<@Nullable StopReason> reason = new AtomicReference<>();
         AtomicBoolean flag = new AtomicBoolean();
         ExactlyOnceProcessor processor =
-                create(withLongTimeouts(settings(topics, Protocol.CONSUMER)).on(topics.input(), topics.copy()));
+                create(withLongTimeouts(settings(topics, newestProtocol())).on(topics.input(), topics.copy()));
         Thread runner = new Thread(() -> {
             reason.set(processor.run());
             flag.set(Thread.currentThread().isInterrupted());
@@ -232,7 +232,7 @@ public abstract class ProcessorStopContract extends ProcessorFixture {
         Topics topics = topics(1);
         feed(topics, 0, 5);
 
-        ExactlyOnceProcessor processor = start(settings(topics, Protocol.CONSUMER)
+        ExactlyOnceProcessor processor = start(settings(topics, newestProtocol())
                 .producerProperty("transaction.timeout.ms", 240_000)
                 .on(topics.input(), (record, outputs) -> {
                     outputs.send(topics.output(), record.key(), record.value());
@@ -245,7 +245,7 @@ public abstract class ProcessorStopContract extends ProcessorFixture {
         assertThat(reason.kind()).isEqualTo(Kind.UNEXPECTED);
         assertThat(reason.message()).contains("transform", "OutOfMemoryError", "thrown by the transform");
         assertThat(committedRecords(topics)).isLessThanOrEqualTo(3);
-        start(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
+        start(settings(topics, newestProtocol()).on(topics.input(), topics.copy()));
         assertExactlyOnce(topics);
     }
 
@@ -254,7 +254,7 @@ public abstract class ProcessorStopContract extends ProcessorFixture {
         Topics topics = topics(2);
         feed(topics, 1, 5);
 
-        ExactlyOnceProcessor processor = start(withLongTimeouts(withoutDeadLetters(topics, Protocol.CONSUMER))
+        ExactlyOnceProcessor processor = start(withLongTimeouts(withoutDeadLetters(topics, newestProtocol()))
                 .lanes(2)
                 .maxAttempts(1)
                 .on(topics.input(), (record, outputs) -> {
@@ -277,7 +277,7 @@ public abstract class ProcessorStopContract extends ProcessorFixture {
         AtomicReference<@Nullable ExactlyOnceProcessor> self = new AtomicReference<>();
 
         ExactlyOnceProcessor processor =
-                create(withLongTimeouts(settings(topics, Protocol.CONSUMER)).on(topics.input(), (record, outputs) -> {
+                create(withLongTimeouts(settings(topics, newestProtocol())).on(topics.input(), (record, outputs) -> {
                     outputs.send(topics.output(), record.key(), record.value());
                     if (record.offset() == 10) {
                         Optional.ofNullable(self.get()).orElseThrow().close();
@@ -288,7 +288,7 @@ public abstract class ProcessorStopContract extends ProcessorFixture {
 
         assertThat(awaitStop(processor).isRequested()).isTrue();
         assertThat(committedRecords(topics)).isGreaterThanOrEqualTo(11);
-        start(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
+        start(settings(topics, newestProtocol()).on(topics.input(), topics.copy()));
         assertExactlyOnce(topics);
     }
 
@@ -296,14 +296,14 @@ public abstract class ProcessorStopContract extends ProcessorFixture {
     void aProcessorCanBeStartedOnce() {
         Topics topics = topics(1);
         ExactlyOnceProcessor processor =
-                start(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
+                start(settings(topics, newestProtocol()).on(topics.input(), topics.copy()));
         assertThatIllegalStateException().isThrownBy(processor::start).withMessageContaining("started before");
         assertThatIllegalStateException().isThrownBy(processor::run).withMessageContaining("started before");
         processor.close();
         processor.close();
 
         ExactlyOnceProcessor closedFirst =
-                create(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
+                create(settings(topics, newestProtocol()).on(topics.input(), topics.copy()));
         closedFirst.close();
         assertThat(closedFirst.run().isRequested()).isTrue();
     }

@@ -10,7 +10,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Apache Kafka in processes of its own. */
 public record ApacheKafkaTarget(
-        ApacheKafka kafka, int transactionVersion, @Nullable String user) implements KafkaTarget, AutoCloseable {
+        ApacheKafka kafka, int transactionVersion, @Nullable String user, boolean hasConsumerProtocol)
+        implements KafkaTarget, AutoCloseable {
+
+    public ApacheKafkaTarget(ApacheKafka kafka, int transactionVersion, @Nullable String user) {
+        this(kafka, transactionVersion, user, true);
+    }
 
     static ApacheKafkaTarget shared(int transactionVersion) {
         return new ApacheKafkaTarget(ApacheKafka.shared(transactionVersion), transactionVersion, null);

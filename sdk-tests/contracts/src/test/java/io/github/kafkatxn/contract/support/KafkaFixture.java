@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.contract.support.KafkaTarget.ResponseControl;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -51,6 +52,15 @@ public abstract class KafkaFixture {
     /** {@return a client that does not use the SDK} */
     public ClusterProbe probe() {
         return probe;
+    }
+
+    /** Returns the value for {@code group.protocol}. Skips the test if the target does not have that protocol. */
+    protected String groupProtocol(String name) {
+        String protocol = name.toLowerCase(Locale.ROOT);
+        assumeTrue(
+                protocol.equals("classic") || target().hasConsumerProtocol(),
+                "the target has only the classic protocol");
+        return protocol;
     }
 
     /** Returns control over the responses of the brokers. Skips the test if the target does not have it. */

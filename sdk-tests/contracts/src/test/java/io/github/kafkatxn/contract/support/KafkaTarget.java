@@ -77,4 +77,9 @@ public interface KafkaTarget {
     default Optional<String> principal() {
         return Optional.empty();
     }
+
+    /** {@return whether the brokers accept {@code group.protocol=consumer}} */
+    default boolean hasConsumerProtocol() {
+        return true;
+    }
 }

@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -70,6 +69,11 @@ public abstract class ProcessorFixture extends TopicsFixture {
                 .untilAsserted(() -> assertThat(threads()).isEmpty());
     }
 
+    /** For tests that do not depend on the protocol, and so run on each target. */
+    protected Protocol newestProtocol() {
+        return target().hasConsumerProtocol() ? Protocol.CONSUMER : Protocol.CLASSIC;
+    }
+
     /** Begins to build a processor with a dead-letter topic and the default timeouts of its clients. */
     protected ProcessorBuilder<ExactlyOnceProcessor> withDefaults(Topics topics) {
         return connected(ExactlyOnceProcessor.builder(bootstrapServers(), topics.group()))
@@ -91,7 +95,7 @@ public abstract class ProcessorFixture extends TopicsFixture {
         ProcessorBuilder<ExactlyOnceProcessor> settings = withShortTimeouts(
                         ExactlyOnceProcessor.builder(bootstrapServers(), topics.group()))
                 .consumerProperty("max.poll.interval.ms", 20_000)
-                .consumerProperty("group.protocol", protocol.name().toLowerCase(Locale.ROOT));
+                .consumerProperty("group.protocol", groupProtocol(protocol.name()));
         return protocol == Protocol.CLASSIC
                 ? settings.consumerProperty("session.timeout.ms", 10_000).consumerProperty("heartbeat.interval.ms", 300)
                 : settings;
