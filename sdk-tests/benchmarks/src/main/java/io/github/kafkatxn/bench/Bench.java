@@ -17,12 +17,12 @@ final class Bench {
                        rate      delay and broker CPU at 50, 2,000 and 20,000 records/s, 8 minutes
                        poison    records/s with 1 % bad records and a dead-letter topic, 3 minutes
                        parallel  records/s of a transform that waits 5 ms, with several threads, 4 minutes
-            shapes     compares them in the shapes of production, 37 minutes. Name parts of it to run only those:
+            shapes     compares them in the shapes of production, 39 minutes. Name parts of it to run only those:
                        backlog   records/s, 12 minutes; or one of backlog-json (JSON of 1 KB), backlog-wide (256 output
                                  partitions), backlog-large (records of 10 KB) and backlog-distant (a round trip of 20 ms)
                        wide      delay, broker CPU and markers at 2,000 records/s to 64 partitions, 3 minutes
                        distant   the same to 4 partitions with a round trip of 20 ms, 3 minutes
-                       fleet     delay and CPU of twelve instances at 2,000, 200 and no records/s, 10 minutes
+                       fleet     delay and CPU of twelve instances at 2,000, 200 and no records/s, 12 minutes
                        replicas  records/s and delay with three brokers and three replicas, 6 minutes; or only
                                  replicas-backlog
                        quota     records and failed transactions of the processor under a quota of bytes and one of
