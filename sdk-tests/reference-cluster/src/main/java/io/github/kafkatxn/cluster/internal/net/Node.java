@@ -148,14 +148,14 @@ public final class Node {
     }
 
     /**
-     * Starts the node and registers it with the controller.
+     * Registers the node with the controller, and starts it. Clients that connect meanwhile wait, because an
+     * unregistered node cannot hold the topics that their requests create.
      *
      * @param port the port of an earlier start, else 0
      * @return the port
      */
     public int start(int port) {
         int bound = open(port == 0 ? address.port(id) : port);
-        loop.start();
         unsubscribe = controller.call(decide -> decide.subscribe(next -> {
             RandomDelays.OF_BUILD.beforeMetadata();
             published.add(next);
@@ -165,6 +165,7 @@ public final class Node {
             decide.nodeUp(id, address.advertisedHost(), bound);
             return bound;
         });
+        loop.start();
         inspect(node -> {
             transactions.start();
             return bound;
