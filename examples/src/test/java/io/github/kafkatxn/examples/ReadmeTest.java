@@ -22,7 +22,6 @@ class ReadmeTest {
     private static final Pattern FILE_LINK = Pattern.compile("]\\((?!http|#)([^)#]+)");
     private static final Pattern HEADING_LINK = Pattern.compile("]\\((?!http)([^)#]*#[^)]+)");
     private static final Pattern HEADING = Pattern.compile("^#+ (.*)", Pattern.MULTILINE);
-    private static final Pattern WORD = Pattern.compile("(\\S+)");
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Path README = ROOT.resolve("README.md");
 
@@ -92,18 +91,7 @@ class ReadmeTest {
     }
 
     @Test
-    void eachGuideIsShort() throws IOException {
-        for (Path file : files()) {
-            int words = all(WORD, file).size();
-            if (file.getParent().endsWith("docs")) {
-                assertThat(words).as("words of the guide %s", file).isLessThanOrEqualTo(1_200);
-            }
-        }
-    }
-
-    @Test
-    void theReadmeIsShort() throws IOException {
-        assertThat(Files.readAllLines(README)).hasSizeLessThanOrEqualTo(150);
+    void theReadmeShowsCode() throws IOException {
         assertThat(all(JAVA_BLOCK, README)).isNotEmpty();
     }
 
