@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code max.block.ms}: 10 s, at most the call timeout. A send waits at most this long for metadata or memory.
  *       Offsets and share acknowledgements also wait at most this long for their response. An init, a commit or an
  *       abort is repeated after this time.
- *   <li>{@code socket.connection.setup.timeout.ms}: half of {@code max.block.ms}, from 2 s to 10 s, so that a call can
- *       also try the next address of a broker. It doubles after each failed attempt.
+ *   <li>{@code socket.connection.setup.timeout.ms}: half of {@code max.block.ms}, from 5 s to 10 s, so that a call can
+ *       also try the next address of a broker. It includes the login, and doubles after each failed attempt.
  *   <li>{@code sasl.login.connect.timeout.ms} and {@code sasl.login.read.timeout.ms}: 10 s, if
  *       {@code sasl.oauthbearer.token.endpoint.url} is set.
  * </ul>

@@ -58,9 +58,11 @@ public final class Timeouts {
     }
 
     /**
-     * Leaves a call the time to try the next address of a broker, if the first one drops all packets. By default, a
-     * client waits 10 s for a connection, which is as long as many calls of this library. The client doubles the
-     * timeout after each failed attempt, so a slow login still succeeds.
+     * Sets the timeout for a connection and its login: half of a call, from 5 s to 10 s.
+     *
+     * <p>If the first address of a broker drops all packets, a processor needs time to try the next one. Kafka's 10 s
+     * are as long as many calls of this library. But a pool whose logins take 3 s needs the 5 s. The client doubles the
+     * timeout only for one broker, and a new producer begins again with the shortest one.
      *
      * @param properties the properties of a client; a timeout of the application stays
      * @param call the limit of its calls
@@ -68,7 +70,7 @@ public final class Timeouts {
     public static void addConnectionTimeout(Map<String, Object> properties, Duration call) {
         properties.putIfAbsent(
                 ProducerConfig.SOCKET_CONNECTION_SETUP_TIMEOUT_MS_CONFIG,
-                Math.max(2_000, Math.min(10_000, call.toMillis() / 2)));
+                Math.max(5_000, Math.min(10_000, call.toMillis() / 2)));
     }
 
     /** Sets timeouts for an OAuth token service. By default, the constructor of a client can wait for it forever. */
