@@ -9,13 +9,16 @@ import io.github.kafkatxn.internal.group.PartitionStart;
 import io.github.kafkatxn.internal.group.PartitionStart.Reason;
 import io.github.kafkatxn.loop.LoopListener;
 import io.github.kafkatxn.loop.internal.PartitionPosition.Stage;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.MockConsumer;
@@ -34,6 +37,8 @@ class PositionsTest {
     private static final TopicPartition A = new TopicPartition("in", 0);
     private static final TopicPartition B = new TopicPartition("in", 1);
     private static final SuspectRecords.Cause BUG = new SuspectRecords.Cause(new ArithmeticException());
+    private static final SuspectRecords.Cause TIMEOUT =
+            new SuspectRecords.Cause(new IllegalStateException(new SocketTimeoutException()));
 
     private final List<String> events = new ArrayList<>();
     private final MockConsumer<String, String> consumer = new MockConsumer<>("none");
@@ -290,17 +295,134 @@ class PositionsTest {
     @ParameterizedTest
     @ValueSource(ints = {24, 299})
     void inALongOutageOnePartitionHasItsTurnEachSecond(int count) {
-        var all = IntStream.range(0, count)
-                .mapToObj(n -> new TopicPartition("in", n))
-                .toList();
-        consumer.assign(all);
-        positions.assigned(consumer, all, topic -> false, now);
-        begin();
-        all.forEach(partition -> positions.suspectNext(partition, BUG, now));
+        var all = failTogether(count);
 
         assertThat(failEachTurn(10)).hasSizeLessThan(20);
 
         assertThat(failEachTurn(count)).containsExactlyInAnyOrderElementsOf(all);
+    }
+
+    /** Eight partitions fail, and the loop has time for other partitions whenever it makes no attempt. */
+    @ParameterizedTest
+    @CsvSource({"1000, 0", "1000, 500", "1000, 1500", "3000, 0", "5000, 500"})
+    void slowFailuresLeaveHalfOfTheTimeToHealthyPartitions(long attemptMillis, long fetchMillis) {
+        failTogether(8);
+
+        var attempts = failEachTurn(240, fetchMillis, attemptMillis);
+
+        assertThat(attempts.size() * attemptMillis).isBetween(60_000L, 130_000L);
+    }
+
+    @Test
+    void aTurnFollowsFiveSecondsAfterACallThatHasTimedOutAfterTwenty() {
+        failTogether(1);
+        now += MINUTE;
+        assertThat(isRead(A)).isTrue();
+        now += 20_000 * MILLI;
+        positions.suspectNext(A, TIMEOUT, now);
+
+        now += 5_000 * MILLI - 1;
+        assertThat(isRead(A)).isFalse();
+        now++;
+        assertThat(isRead(A)).isTrue();
+    }
+
+    @Test
+    void eachOf24PartitionsHasATurnWithin30SecondsThoughItsFetchTakesTime() {
+        var all = failTogether(24);
+        failEachTurn(10);
+
+        assertThat(failEachTurn(30, 500, 50)).containsAll(all);
+    }
+
+    @Test
+    void theFirstSlowFailureOfAnOutageIsRepeatedWithoutARest() {
+        begin();
+        isRead(A);
+        now += 20_000 * MILLI;
+        positions.suspectNext(A, TIMEOUT, now);
+        isRead(A);
+
+        now += 10 * MILLI;
+
+        assertThat(isRead(A)).isTrue();
+    }
+
+    @Test
+    void slowFailuresOfARecordInMemoryDoNotPutOffTheTurnsOfOthers() {
+        failTogether(2);
+        now += MINUTE;
+        assertThat(List.of(isRead(A), isRead(B))).containsExactly(true, false);
+        poll(A, 0, 1);
+
+        now += 20_000 * MILLI;
+        failFirst();
+
+        assertThat(isRead(B)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {2, 3, 4, 100})
+    void recordsInMemoryOutlastTheirRetentionInAnOutage(long logStart) {
+        begin();
+        poll(A, 0, 4);
+        failFirst(TIMEOUT);
+
+        positions.logStartsAt(A, logStart);
+
+        now += MINUTE;
+        assertThat(commitAll()).containsExactly("0@0", "0@1 0@2 0@3");
+    }
+
+    @Test
+    void theLastExpiredRecordDoesNotCountAsTheCutOfAnOperator() {
+        begin();
+        poll(A, 0, 3);
+        failFirst(TIMEOUT);
+        positions.logStartsAt(A, 2);
+        now += MINUTE;
+        assertThat(take()).isEqualTo("0@0");
+        positions.committed(positions.offsets(), now);
+        failFirst(TIMEOUT);
+
+        positions.logStartsAt(A, 2);
+
+        now += MINUTE;
+        assertThat(commitAll()).containsExactly("0@1", "0@2");
+    }
+
+    /** The offsets 1 and 2 are markers. */
+    @ParameterizedTest
+    @CsvSource({"1, 1", "2, 1", "2, 3"})
+    void anOperatorCanDeleteARecordThatAlwaysTimesOut(int inMemory, long logStart) {
+        begin();
+        poll(A, List.of(0, 3), inMemory);
+        failFirst(TIMEOUT);
+
+        positions.logStartsAt(A, logStart);
+
+        assertReturnsToOffsetZero();
+    }
+
+    @Test
+    void anOperatorCanDeleteSeveralRecordsThatFailWithoutAnOutage() {
+        begin();
+        poll(A, 0, 4);
+        failFirst(BUG);
+
+        positions.logStartsAt(A, 3);
+
+        assertReturnsToOffsetZero();
+    }
+
+    @Test
+    void anExpiredRecordThatIsNotInMemoryDoesNotWaitForItsTurn() {
+        begin();
+        positions.suspectNext(A, TIMEOUT, now);
+
+        positions.logStartsAt(A, 3);
+
+        assertReturnsToOffsetZero();
     }
 
     /** The offsets 0 and 1 are markers, and the record asks for a long delay. */
@@ -363,6 +485,46 @@ class PositionsTest {
         assertThat(events).endsWith("in-0 revoked");
     }
 
+    private void assertReturnsToOffsetZero() {
+        assertThat(positions.blocked()).isEmpty();
+        assertThat(isRead(A)).isTrue();
+        assertThat(consumer.position(A)).isZero();
+    }
+
+    private List<TopicPartition> failTogether(int count) {
+        var all = IntStream.range(0, count)
+                .mapToObj(n -> new TopicPartition("in", n))
+                .toList();
+        consumer.assign(Stream.concat(Stream.of(A, B), all.stream()).toList());
+        positions.assigned(consumer, all, topic -> false, now);
+        begin();
+        all.forEach(partition -> positions.suspectNext(partition, BUG, now));
+        return all;
+    }
+
+    /** Makes one attempt after each poll, as a loop does. The record arrives some time after its turn has begun. */
+    private List<TopicPartition> failEachTurn(int seconds, long fetchMillis, long attemptMillis) {
+        List<TopicPartition> attempts = new ArrayList<>();
+        Map<TopicPartition, Long> arrivals = new LinkedHashMap<>();
+        long end = now + seconds * 1_000 * MILLI;
+        while (now < end) {
+            positions.prepare(consumer, false, now);
+            for (var position : positions.where(each -> !each.isPaused())) {
+                arrivals.putIfAbsent(position.partition, now + fetchMillis * MILLI);
+            }
+            var arrived = arrivals.keySet().stream()
+                    .filter(partition -> arrivals.get(partition) <= now)
+                    .findFirst();
+            now += (arrived.isPresent() ? attemptMillis : 50) * MILLI;
+            arrived.ifPresent(partition -> {
+                arrivals.remove(partition);
+                attempts.add(partition);
+                positions.suspectNext(partition, TIMEOUT, now);
+            });
+        }
+        return attempts;
+    }
+
     private List<TopicPartition> failEachTurn(int seconds) {
         List<TopicPartition> turns = new ArrayList<>();
         for (int step = 0; step < 4 * seconds; step++, now += 250 * MILLI) {
@@ -376,7 +538,21 @@ class PositionsTest {
     }
 
     private void failFirst() {
-        positions.suspect(positions.offerFirst(1, now).get(0), BUG, now);
+        failFirst(BUG);
+    }
+
+    private void failFirst(SuspectRecords.Cause cause) {
+        positions.suspect(positions.offerFirst(1, now).get(0), cause, now);
+    }
+
+    /** {@return the records of each transaction} */
+    private List<String> commitAll() {
+        List<String> transactions = new ArrayList<>();
+        for (String records = take(); !records.isEmpty(); records = take()) {
+            transactions.add(records);
+            positions.committed(positions.offsets(), now);
+        }
+        return transactions;
     }
 
     private void begin() {
@@ -395,8 +571,13 @@ class PositionsTest {
     }
 
     private void poll(TopicPartition partition, int from, int to, int complete) {
-        var records = IntStream.range(from, to)
-                .mapToObj(offset -> new ConsumerRecord<>("in", partition.partition(), offset, "", ""))
+        poll(partition, IntStream.range(from, to).boxed().toList(), complete);
+    }
+
+    private void poll(TopicPartition partition, List<Integer> offsets, int complete) {
+        int to = offsets.get(offsets.size() - 1) + 1;
+        var records = offsets.stream()
+                .map(offset -> new ConsumerRecord<>("in", partition.partition(), offset, "", ""))
                 .toList();
         consumer.seek(partition, to);
         positions.polled(
