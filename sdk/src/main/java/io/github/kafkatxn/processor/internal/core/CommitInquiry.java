@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.core;
 
 import io.github.kafkatxn.internal.group.CommitProof;
+import io.github.kafkatxn.internal.group.TopicRecreation;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Failed;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Offsets;
@@ -80,7 +81,7 @@ final class CommitInquiry {
         return switch (stage) {
             case BEGINNING -> proceed();
             case ABORTING -> {
-                usable = ((Usable) fact).usable();
+                usable = ((Usable) fact).usable() && (probed || !TopicRecreation.needsNewProducer(error));
                 yield proceed();
             }
             case REPLACING -> {

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.core;
 
+import io.github.kafkatxn.internal.group.TopicRecreation;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Committed;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Failed;
@@ -239,7 +240,8 @@ public final class CommitProtocol {
     }
 
     private CommitStep aborted(boolean succeeded) {
-        usable = succeeded;
+        // A stopping lane creates no producer, and this one may still commit the records of other topics.
+        usable = succeeded && (stopping || !TopicRecreation.needsNewProducer(cause()));
         // Check the time only now, because a slow abort also shows that the brokers are slow.
         if (isSlow()) {
             symptom = slowSymptom();

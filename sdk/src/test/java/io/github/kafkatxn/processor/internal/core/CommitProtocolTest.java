@@ -24,16 +24,20 @@ import io.github.kafkatxn.processor.internal.core.CommitStep.Probe;
 import io.github.kafkatxn.processor.internal.core.CommitStep.Replace;
 import io.github.kafkatxn.processor.internal.core.CommitStep.ReportCommit;
 import io.github.kafkatxn.processor.internal.core.CommitStep.ReportFailure;
+import io.github.kafkatxn.processor.internal.core.CommitStep.SendAgain;
 import io.github.kafkatxn.processor.internal.core.CommitStep.Stop;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.RecreatedTopicException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -128,6 +132,68 @@ class CommitProtocolTest extends CoreFixture {
         Stop stop = expect(offset(1), Stop.class);
 
         assertThat(stop.reason().kind()).isEqualTo(StopReason.Kind.GAVE_UP);
+    }
+
+    @Test
+    void aProducerThatSeesAnotherTopicIdIsReplaced() {
+        refuseTheNextOffsets(recreation());
+
+        expect(new Pause(Duration.ZERO), Replace.class);
+        expect(USABLE, SendAgain.class);
+    }
+
+    /** A new producer would need the bootstrap address, which may be dead. */
+    @Test
+    void aProducerStaysIfABrokerOnlyDoesNotKnowATopicId() {
+        refuseTheNextOffsets(new UnknownTopicIdException("old metadata"));
+
+        expect(new Pause(Duration.ZERO), SendAgain.class);
+    }
+
+    /** A stopping lane creates no producer, and must still commit the records of its other topics. */
+    @Test
+    void aStoppingLaneKeepsAProducerThatSeesAnotherTopicId() {
+        refuseTheNextOffsets(recreation(), () -> core.advanceTo(Phase.STOPPING));
+
+        expect(new Pause(Duration.ZERO), SendAgain.class);
+    }
+
+    @Test
+    void aProbeThatSeesAnotherTopicIdReplacesTheProducerOnce() {
+        reachTheProbe();
+
+        expect(offsetsFailure(recreation()), Abort.class);
+        expect(USABLE, Replace.class);
+        expect(USABLE, BackOff.class);
+        expect(CommitFact.DONE, Ask.class);
+        expect(offset(2), Probe.class);
+        expect(CommitFact.DONE, Abort.class);
+        expect(USABLE, AskProbedBroker.class);
+    }
+
+    private void refuseTheNextOffsets(Exception cause) {
+        refuseTheNextOffsets(cause, () -> {});
+    }
+
+    private void refuseTheNextOffsets(Exception cause, Runnable beforeRefusal) {
+        expect(new Committed(true), CompleteInput.class);
+        expect(CommitFact.DONE, ReportCommit.class);
+        poll(queue, 1);
+        transformAll();
+        protocol = new CommitProtocol(core.producers(), fill(), RULES, new DuplicateName(RULES, 0));
+        expect(new Flushed(now, 1, Duration.ZERO), AddInput.class);
+        beforeRefusal.run();
+        expect(offsetsFailure(cause), Abort.class);
+        expect(USABLE, Examine.class);
+        expect(new Undelivered(List.of(), null, false), ReportFailure.class);
+    }
+
+    private static Exception recreation() {
+        return new RecreatedTopicException("in", new Uuid(1, 1), new Uuid(2, 2));
+    }
+
+    private static CommitFact offsetsFailure(Exception cause) {
+        return new Failed(ErrorClassifier.classify(Operation.SEND_OFFSETS, cause, Condition.USABLE), false, false);
     }
 
     private void reachTheProbe() {
