@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 
 /**
  * The subjects of an API, such as types or meters, and the facts about each subject that programs rely on. A file has
@@ -20,6 +21,7 @@ import java.util.TreeSet;
 final class Api {
     private static final String DUTY = "users must ";
     private static final String INDENT = "  ";
+    private static final Pattern INTERNAL_TYPE = Pattern.compile("\\binternal\\.");
 
     private final Map<String, Set<String>> subjects = new TreeMap<>();
 
@@ -61,6 +63,15 @@ final class Api {
                     .forEach(fact -> breaks.add(subject + " has a new duty: " + fact));
         });
         return breaks;
+    }
+
+    /** {@return the facts that name a type of an internal package, each after its subject} */
+    List<String> usesOfInternalTypes() {
+        return subjects.entrySet().stream()
+                .flatMap(subject -> subject.getValue().stream()
+                        .filter(INTERNAL_TYPE.asPredicate())
+                        .map(fact -> subject.getKey() + ": " + fact))
+                .toList();
     }
 
     static Api read(Path file) throws IOException {

@@ -25,7 +25,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The published jars keep their released signatures, and the local server and the command-line tool keep their flags.
+ * The published jars keep their released signatures, which name no internal type. The local server and the command-line
+ * tool keep their flags.
  */
 class ReleasedJarsTest {
     private static final Path CLUSTER_JAR = Path.of("../standalone-cluster/target/kafka-txn-cluster.jar");
@@ -39,6 +40,10 @@ class ReleasedJarsTest {
             "kafka-txn-test", ReferenceCluster.class,
             "kafka-txn-apache-kafka", ApacheKafka.class);
 
+    /** This method is released, so it stays. Add no other exception. */
+    private static final String RELEASED_WITH_INTERNAL_TYPE =
+            "io.github.kafkatxn.metrics.TransactionMetrics: public void attach(processor.internal.status.StatusSource)";
+
     static Set<String> artifacts() {
         return ARTIFACTS.keySet();
     }
@@ -47,14 +52,21 @@ class ReleasedJarsTest {
     @MethodSource("artifacts")
     void signatures(String artifact) throws Exception {
         URL jar = ARTIFACTS.get(artifact).getProtectionDomain().getCodeSource().getLocation();
-        Signatures.of(Path.of(jar.toURI()), getClass().getClassLoader()).assertKeepsReleased(artifact);
+        check(artifact, Signatures.of(Path.of(jar.toURI()), getClass().getClassLoader()));
     }
 
     @Test
     void signaturesOfTheShadedCluster() throws Exception {
         try (var loader = loaderOf(CLUSTER_JAR)) {
-            Signatures.of(CLUSTER_JAR, loader).assertKeepsReleased("kafka-txn-cluster");
+            check("kafka-txn-cluster", Signatures.of(CLUSTER_JAR, loader));
         }
+    }
+
+    private static void check(String artifact, Api signatures) throws IOException {
+        assertThat(signatures.usesOfInternalTypes())
+                .as("public signatures with an internal type, which a release would have to keep")
+                .isSubsetOf(RELEASED_WITH_INTERNAL_TYPE);
+        signatures.assertKeepsReleased(artifact);
     }
 
     @ParameterizedTest

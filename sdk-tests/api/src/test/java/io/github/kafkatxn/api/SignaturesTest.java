@@ -11,6 +11,7 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compiles two versions of a public type, and compares them as the build compares a jar with its release. */
 class SignaturesTest {
@@ -55,6 +56,35 @@ class SignaturesTest {
         assertThat(breaks(released, changed)).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "interface A { void m(Hidden a); }",
+                "interface A { Class<? extends Hidden[]> m(); }",
+                "interface A { <T extends Hidden> void m(); }",
+                "interface A { void m() throws Hidden; }",
+                "interface A extends Comparable<Hidden> {}",
+                "class A<T extends Hidden> {}",
+                "class A { protected Hidden f; }",
+                "class A { public A(Hidden a) {} }",
+                "class A extends B {} class B { public void m(Hidden a) {} }"
+            })
+    void findsAnInternalTypeInAPublicSignature(String type) throws Exception {
+        assertThat(compile(type).usesOfInternalTypes()).isNotEmpty().allMatch(use -> use.contains("internal.Hidden"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "class A { private Hidden f; A(Hidden a) {} Hidden m() { return f; } }",
+                "class A { class B { public Hidden f; } }",
+                "class A extends Hidden {}",
+                "interface A { boolean internal(); }"
+            })
+    void acceptsAnInternalTypeThatUsersNeedNotName(String type) throws Exception {
+        assertThat(compile(type).usesOfInternalTypes()).isEmpty();
+    }
+
     private List<String> breaks(String released, String changed) throws Exception {
         Path file = folder.resolve("released.txt");
         compile(released).write(file);
@@ -63,8 +93,15 @@ class SignaturesTest {
 
     private Api compile(String type) throws Exception {
         Path classes = Files.createTempDirectory(folder, "classes");
-        Path source = Files.writeString(classes.resolve("A.java"), "package io.github.kafkatxn; public " + type);
-        String[] arguments = {"-proc:none", "-cp", classes.toString(), "-d", classes.toString(), source.toString()};
+        Path source = Files.writeString(
+                classes.resolve("A.java"),
+                "package io.github.kafkatxn; import io.github.kafkatxn.internal.Hidden; public " + type);
+        Path hidden = Files.writeString(
+                classes.resolve("Hidden.java"),
+                "package io.github.kafkatxn.internal; public class Hidden extends Exception {}");
+        String[] arguments = {
+            "-proc:none", "-cp", classes.toString(), "-d", classes.toString(), source.toString(), hidden.toString()
+        };
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments))
                 .isZero();
         try (var loader = new URLClassLoader(new URL[] {classes.toUri().toURL()})) {
