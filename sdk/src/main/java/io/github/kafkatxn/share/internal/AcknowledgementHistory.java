@@ -16,8 +16,8 @@ import org.apache.kafka.clients.consumer.AcknowledgeType;
  * <ol>
  *   <li>An {@code ACCEPT} that it has left in the consumer is void, because the outputs are gone. Only a pure repeat of
  *       the transaction may commit it. Any other commit would lose the record.
- *   <li>An empty set cannot replace the acknowledgements that were taken for it. The broker would deliver their records
- *       again, although the outputs are committed.
+ *   <li>In a transaction with records, an empty set cannot replace the acknowledgements that were taken for the failed
+ *       one. The broker would deliver their records again, although the outputs are committed.
  * </ol>
  *
  * <p>Thread-safe, because the application may hand a set to the thread of a producer.
@@ -105,7 +105,9 @@ public final class AcknowledgementHistory {
         /** The acknowledgements that the client creates itself, such as gaps, do not count. */
         private final boolean empty;
 
+        /** Also true for an empty set. */
         private final boolean onlyReleases;
+
         private final long accepts;
 
         private TakenSet(Map<RecordPosition, Acknowledgement> acknowledgements) {
@@ -131,7 +133,9 @@ public final class AcknowledgementHistory {
         /** {@return the refusal, if the transaction must not commit this set} Call it on the owner thread. */
         public Optional<Refusal> checkCommit(TransactionTrace transaction) {
             synchronized (AcknowledgementHistory.this) {
-                return empty || (onlyReleases && transaction.records() > 0)
+                // A program that repeats its outputs without the set of the failed transaction would duplicate them.
+                // A program that skips a failed chunk, and whose last chunk is empty, has nothing to duplicate.
+                return onlyReleases && transaction.records() > 0
                         ? checkEarlierSets()
                         : checkVoidAccepts(transaction, origin -> hasOutputsOf(origin, transaction));
             }

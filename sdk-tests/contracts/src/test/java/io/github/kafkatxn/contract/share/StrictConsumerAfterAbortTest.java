@@ -72,7 +72,22 @@ class StrictConsumerAfterAbortTest extends StrictConsumerFixture {
         assertRefused(commit(jobs, take()), "offsets 0 to 9");
 
         process(jobs).orElseThrow();
-        commit(List.of(), take()).orElseThrow();
+        commitReport().orElseThrow();
+        assertEachJobOnce();
+    }
+
+    /** The other side of the previous test: without records, an empty set duplicates nothing. */
+    @Test
+    void anEmptyLastChunkCommitsAfterAFailedChunk() {
+        cluster().faults().on(ApiKey.END_TXN).answerWith(Errors.TRANSACTION_ABORTABLE);
+        var failed = acceptAndTake(jobs.subList(0, 5));
+        assertThat(commit(jobs.subList(0, 5), failed).action()).contains(Action.ABORT_AND_REPLAY);
+        process(jobs.subList(5, JOBS)).orElseThrow();
+
+        process(List.of()).orElseThrow();
+
+        assertRefused(commit(jobs.subList(0, 5), take()), "offsets 0 to 4");
+        commit(jobs.subList(0, 5), failed).orElseThrow();
         assertEachJobOnce();
     }
 
@@ -86,7 +101,7 @@ class StrictConsumerAfterAbortTest extends StrictConsumerFixture {
                 })
                 .join();
 
-        commit(List.of(), take()).orElseThrow();
+        commitReport().orElseThrow();
         assertEachJobOnce();
     }
 
@@ -131,10 +146,10 @@ class StrictConsumerAfterAbortTest extends StrictConsumerFixture {
     void aPollAllowsAnEmptySetAgain() {
         acceptAndTake(jobs);
         begin().close();
-        assertRefused(commit(List.of(), take()), "offsets 0 to 9");
+        assertRefused(commitReport(), "offsets 0 to 9");
 
         consumer.poll(Duration.ZERO);
-        commit(List.of(), take()).orElseThrow();
+        commitReport().orElseThrow();
     }
 
     private void assertRefused(TxnResult<?> result, String offsets) {
@@ -165,6 +180,16 @@ class StrictConsumerAfterAbortTest extends StrictConsumerFixture {
             for (var job : some) {
                 var unused = transaction.send(new ProducerRecord<>(topics.out(), job.value()));
             }
+            return transaction.commit();
+        }
+    }
+
+    /** Commits the acknowledgements of the consumer with a record that belongs to no job. */
+    private TxnResult<?> commitReport() {
+        String reports = topic("reports", 1);
+        try (var transaction = begin()) {
+            var unused = transaction.send(new ProducerRecord<>(reports, "report"));
+            sendAcknowledgements(transaction, consumer);
             return transaction.commit();
         }
     }
