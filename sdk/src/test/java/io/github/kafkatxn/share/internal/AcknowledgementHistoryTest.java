@@ -32,6 +32,20 @@ class AcknowledgementHistoryTest {
     }
 
     @Test
+    void aRepeatNeedsTheOutputsOfEachTopic() {
+        TransactionTrace first = begin(1);
+        first.countRecord("credits");
+        accept(0);
+        first.end();
+        TakenSet set = take(0);
+        TransactionTrace repeat = begin(2);
+        assertThat(commits(set, repeat)).isFalse();
+
+        repeat.countRecord("credits");
+        assertThat(commits(set, repeat)).isTrue();
+    }
+
+    @Test
     void aReleaseDoesNotReplaceTheAcknowledgementsOfRepeatedOutputs() {
         TransactionTrace first = begin(1);
         accept(0);

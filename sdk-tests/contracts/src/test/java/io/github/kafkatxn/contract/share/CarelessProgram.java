@@ -14,6 +14,7 @@ import io.github.kafkatxn.share.ShareAcknowledgements;
 import io.github.kafkatxn.share.TransactionalShareConsumer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,8 +30,8 @@ import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * A random program for the jobs of one poll, which it knows by their offsets. It avoids only the mistakes that the
- * Javadoc of {@code createStrict} names as limits.
+ * A random program for the jobs of one poll, which it knows by their offsets. Each job has an output in each of one or
+ * two topics. The program avoids only the mistakes that the Javadoc of {@code createStrict} names as limits.
  */
 final class CarelessProgram implements AutoCloseable {
     private static final int MAX_REACTIONS = 5;
@@ -65,6 +66,7 @@ final class CarelessProgram implements AutoCloseable {
         RELEASE_THE_REST,
         RELEASE_ALL,
         REPEAT_OUTPUTS,
+        REPEAT_OUTPUTS_OF_ONE_TOPIC,
         REPEAT_ALL,
         TAKE_BACK_AND_REPEAT_OUTPUTS,
         POLL,
@@ -74,7 +76,7 @@ final class CarelessProgram implements AutoCloseable {
 
     private final SplittableRandom random;
     private final FaultPlan faults;
-    private final String outputTopic;
+    private final List<String> outputTopics;
     private final TransactionalShareConsumer<String, String> consumer;
     private final List<ConsumerRecord<String, String>> jobs;
     private final Accepts accepts;
@@ -94,13 +96,13 @@ final class CarelessProgram implements AutoCloseable {
     CarelessProgram(
             long seed,
             FaultPlan faults,
-            String outputTopic,
+            List<String> twoTopics,
             TransactionalShareConsumer<String, String> consumer,
             List<ConsumerRecord<String, String>> jobs,
             TransactionalProducer<String, String> producer) {
         this.random = new SplittableRandom(seed);
         this.faults = faults;
-        this.outputTopic = outputTopic;
+        this.outputTopics = twoTopics.subList(0, random.nextInt(3) == 0 ? 1 : 2);
         this.consumer = consumer;
         this.jobs = jobs;
         this.producer = producer;
@@ -116,7 +118,7 @@ final class CarelessProgram implements AutoCloseable {
                 if (reactions == 0) {
                     process(from(0), drawFailure());
                 } else {
-                    react(draw(Reaction.values()), message, random.nextInt(4) == 0 ? drawFailure() : Failure.NONE);
+                    react(drawReaction(), message, random.nextInt(4) == 0 ? drawFailure() : Failure.NONE);
                 }
                 return;
             } catch (ArithmeticException | IllegalStateException | TxnException e) {
@@ -141,11 +143,13 @@ final class CarelessProgram implements AutoCloseable {
                 acknowledge(from(reaction == Reaction.RELEASE_ALL ? 0 : failingJob), RELEASE);
                 process(List.of(), next);
             }
-            case REPEAT_OUTPUTS -> repeatOutputs(next);
+            case REPEAT_OUTPUTS -> repeatOutputs(outputTopics, next);
+            case REPEAT_OUTPUTS_OF_ONE_TOPIC ->
+                repeatOutputs(List.of(outputTopics.get(random.nextInt(outputTopics.size()))), next);
             case REPEAT_ALL -> process(from(0), next);
             case TAKE_BACK_AND_REPEAT_OUTPUTS -> {
                 takeBack();
-                repeatOutputs(next);
+                repeatOutputs(outputTopics, next);
             }
             case POLL -> consumer.poll(Duration.ZERO);
             case CLOSE -> {}
@@ -154,7 +158,7 @@ final class CarelessProgram implements AutoCloseable {
                     takeBack();
                 }
                 if (message.contains("acknowledgementsForTransaction()")) {
-                    repeatOutputs(next);
+                    repeatOutputs(outputTopics, next);
                 } else if (message.contains("RELEASE") && random.nextBoolean()) {
                     acknowledge(from(0), RELEASE);
                     consumer.poll(Duration.ZERO);
@@ -171,23 +175,24 @@ final class CarelessProgram implements AutoCloseable {
                 acknowledge(List.of(job), ACCEPT);
                 acceptedInAdvance.add(job);
             }
-            transact(List.copyOf(new TreeSet<>(acceptedInAdvance)), accepts, failure);
+            transact(List.copyOf(new TreeSet<>(acceptedInAdvance)), outputTopics, accepts, failure);
         } else {
-            transact(offsets, accepts, failure);
+            transact(offsets, outputTopics, accepts, failure);
         }
     }
 
     /** Relies on the earlier acknowledgements, even if they have left the consumer. */
-    private void repeatOutputs(Failure failure) {
+    private void repeatOutputs(List<String> topics, Failure failure) {
         var earlier = inConsumer.isEmpty() ? taken : inConsumer;
         transact(
                 from(0).stream().filter(job -> earlier.get(job) == ACCEPT).toList(),
+                topics,
                 Accepts.BEFORE_TRANSACTION,
                 failure);
     }
 
-    private void transact(List<Integer> offsets, Accepts when, Failure failure) {
-        steps.add("transaction of " + offsets + " with failure " + failure);
+    private void transact(List<Integer> offsets, List<String> topics, Accepts when, Failure failure) {
+        steps.add("transaction of " + offsets + " to " + topics + " with failure " + failure);
         if (!offsets.isEmpty()) {
             failingJob = offsets.get(random.nextInt(offsets.size()));
         }
@@ -204,8 +209,10 @@ final class CarelessProgram implements AutoCloseable {
                 if (failure == Failure.JOB && job == failingJob) {
                     throw new ArithmeticException("job " + job);
                 }
-                var unused = transaction.send(
-                        new ProducerRecord<>(outputTopic, jobs.get(job).value()));
+                for (String topic : topics) {
+                    var unused = transaction.send(
+                            new ProducerRecord<>(topic, jobs.get(job).value()));
+                }
                 acceptIf(when == Accepts.AFTER_EACH_OUTPUT, List.of(job));
                 if (takes == Takes.AFTER_EACH_JOB) {
                     send(take(), transaction);
@@ -282,12 +289,27 @@ final class CarelessProgram implements AutoCloseable {
         return IntStream.range(first, jobs.size()).boxed().toList();
     }
 
+    /** A program that accepts in advance must not omit a topic, because the consumer may never have seen that topic. */
+    private Reaction drawReaction() {
+        boolean mayOmitATopic = outputTopics.size() > 1
+                && (accepts == Accepts.AFTER_EACH_OUTPUT || accepts == Accepts.AFTER_ALL_OUTPUTS);
+        if (mayOmitATopic && random.nextBoolean()) {
+            return Reaction.REPEAT_OUTPUTS_OF_ONE_TOPIC;
+        }
+        return draw(EnumSet.complementOf(EnumSet.of(Reaction.REPEAT_OUTPUTS_OF_ONE_TOPIC))
+                .toArray(Reaction[]::new));
+    }
+
     private Failure drawFailure() {
         return random.nextInt(3) == 0 ? Failure.JOB : draw(Failure.values());
     }
 
     private <T> T draw(T[] values) {
         return values[random.nextInt(values.length)];
+    }
+
+    List<String> outputTopics() {
+        return outputTopics;
     }
 
     boolean hasRejected(int job) {

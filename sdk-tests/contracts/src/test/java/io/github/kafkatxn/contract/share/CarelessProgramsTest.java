@@ -32,25 +32,30 @@ class CarelessProgramsTest extends StrictConsumerFixture {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void eachJobHasOneOutputOrIsRejectedOrIsStillAvailable(long seed) {
+    void eachJobHasItsOutputsOnceOrIsRejectedOrIsStillAvailable(long seed) {
+        List<String> twoTopics = List.of(topics.out(), topic("credits", 1));
         CarelessProgram program;
         try (var consumer = consumer()) {
             var jobs = poll(consumer);
             assertThat(jobs).hasSize(JOBS);
-            program = new CarelessProgram(seed, cluster().faults(), topics.out(), consumer, jobs, producer());
+            program = new CarelessProgram(seed, cluster().faults(), twoTopics, consumer, jobs, producer());
             try (program) {
                 program.run();
             }
         }
 
         List<Long> available = availableJobs();
-        List<String> outputs =
-                cluster().records(topics.out()).stream().map(TopicRecord::value).toList();
-        for (int job = 0; job < JOBS; job++) {
-            int remaining = Collections.frequency(available, (long) job);
-            assertThat(Collections.frequency(outputs, "job " + job) + remaining)
-                    .as("outputs and further deliveries of job %d with -Dsimulation.seed=%d: %s", job, seed, program)
-                    .isBetween(program.hasRejected(job) ? 0 : 1, 1);
+        for (String topic : program.outputTopics()) {
+            List<String> outputs =
+                    cluster().records(topic).stream().map(TopicRecord::value).toList();
+            for (int job = 0; job < JOBS; job++) {
+                int remaining = Collections.frequency(available, (long) job);
+                assertThat(Collections.frequency(outputs, "job " + job) + remaining)
+                        .as(
+                                "outputs in %s and further deliveries of job %d with -Dsimulation.seed=%d: %s",
+                                topic, job, seed, program)
+                        .isBetween(program.hasRejected(job) ? 0 : 1, 1);
+            }
         }
     }
 
