@@ -27,6 +27,13 @@ class PostgresServerTest {
     }
 
     @Nested
+    class Pools extends PoolsContract {
+        Pools() {
+            super(server.url());
+        }
+    }
+
+    @Nested
     class OutboxCosts extends OutboxCostsContract {
         OutboxCosts() {
             super(server.url());

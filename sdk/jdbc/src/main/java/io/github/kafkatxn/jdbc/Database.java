@@ -55,8 +55,9 @@ import org.slf4j.LoggerFactory;
  * <h2>Connection pools</h2>
  *
  * <p>The processor cannot continue while the pool returns broken connections. Let the pool validate them, for example
- * with {@code testOnBorrow} in Tomcat's pool. If the server of a connection has become read-only, the library aborts
- * that connection, so that the pool replaces it. It never aborts a connection that you pass to {@link Outbox#send}.
+ * with {@code testOnBorrow} in Tomcat's pool. Agroal needs validation or an exception sorter. If the server of a
+ * connection has become read-only, the library aborts that connection, so that the pool replaces it. It never aborts a
+ * connection that you pass to {@link Outbox#send}.
  *
  * <p>For its own statements, commits and rollbacks, the library lowers the network timeout to 30 s. Only the socket
  * timeout of your driver limits your statements and {@code Outbox.send}. With Spring, the same holds for the beginning
@@ -210,12 +211,27 @@ public final class Database {
         } catch (SQLException e) {
             try {
                 if (SqlErrors.isReadOnly(e) && !connection.isReadOnly()) {
-                    connection.abort(Runnable::run);
+                    ofDriver(connection).abort(Runnable::run);
                 }
             } catch (SQLException | RuntimeException | AbstractMethodError notAborted) {
                 e.addSuppressed(notAborted);
             }
             throw e;
+        }
+    }
+
+    /**
+     * {@return the connection to abort} Agroal never takes back a wrapper that was aborted, so an application with that
+     * pool would lose all its connections. HikariCP, DBCP and Tomcat's pool must still replace the connection. They
+     * notice the abort when the transaction closes their wrapper, or when they validate it.
+     */
+    private static Connection ofDriver(Connection pooled) {
+        try {
+            // Spring's proxies of a connection unwrap to themselves, but their metadata comes from the pool.
+            return pooled.getMetaData().getConnection().unwrap(Connection.class);
+        } catch (SQLException | RuntimeException | AbstractMethodError e) {
+            LOG.debug("Could not unwrap a read-only database connection; aborting its wrapper", e);
+            return pooled;
         }
     }
 
