@@ -66,6 +66,27 @@ class MovedTopicTest {
                 .containsExactly("7");
     }
 
+    /** Each worker has a record to apply while another one still checks the topic. */
+    @Test
+    void noneOfFourWorkersBooksARecordUntilTheOperatorAcceptsTheMove() throws Exception {
+        Topic<String, String> refunds = shop.topic("refunds");
+        shop.create(refunds, 4, Map.of());
+        storePosition(refunds, "old-refunds", 2);
+        for (int partition = 0; partition < 4; partition++) {
+            shop.write(refunds, partition, List.of("passed" + partition, "next" + partition));
+            setOffset(refunds, partition, 1);
+        }
+        JdbcTransform<String, String> refund = JdbcTransform.of(shop.database, shop::pay);
+
+        runStatements(refusal(processor("earliest").on(refunds, refund).parallelism(4)));
+
+        Processor accepted =
+                shop.start(processor("earliest").on(refunds, refund).parallelism(4));
+        Shop.await(() -> shop.applied().size() >= 4);
+        accepted.close();
+        assertThat(shop.applied()).containsExactlyInAnyOrder("next0", "next1", "next2", "next3");
+    }
+
     @Test
     void oneStopAlsoNamesAMovedTopicThatIsIdle(ReferenceCluster kafka) throws Exception {
         Topic<String, String> refunds = shop.topic("refunds");
@@ -148,6 +169,8 @@ class MovedTopicTest {
         List<String> before = shop.applied();
         Processor processor = shop.start(builder);
         Shop.await(() -> processor.stopReason().isPresent() || !shop.applied().equals(before));
+        // Another worker could still book a record after the stop.
+        processor.close();
         assertThat(shop.applied()).isEqualTo(before);
         return Shop.stopMessage(processor);
     }

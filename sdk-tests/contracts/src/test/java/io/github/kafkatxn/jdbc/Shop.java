@@ -145,16 +145,20 @@ final class Shop implements AutoCloseable {
         order(0, List.of(values));
     }
 
+    void order(int partition, List<String> values) {
+        write(orders, partition, values);
+    }
+
     /** Writes in a transaction, so that its marker leaves a gap in the offsets. */
     @SuppressWarnings("FutureReturnValueIgnored") // The commit returns the failure.
-    void order(int partition, List<String> values) {
+    void write(Topic<String, String> topic, int partition, List<String> values) {
         var settings = ProducerSettings.builder()
                 .bootstrapServers(servers)
                 .transactionalId(name + "-orders")
                 .build();
         try (var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
             var transaction = producer.init().orElseThrow().beginTransaction().orElseThrow();
-            values.forEach(value -> transaction.send(new ProducerRecord<>(orders.name(), partition, value, value)));
+            values.forEach(value -> transaction.send(new ProducerRecord<>(topic.name(), partition, value, value)));
             transaction.commit().orElseThrow();
         }
     }
