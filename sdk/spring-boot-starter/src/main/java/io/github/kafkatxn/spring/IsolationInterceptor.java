@@ -40,15 +40,18 @@ final class IsolationInterceptor implements MethodInterceptor {
         Object target = call.getThis();
         TransactionDefinition method = source.getTransactionAttribute(
                 call.getMethod(), target == null ? null : AopUtils.getTargetClass(target));
-        return method != null && hasJoined(method) ? isolation.run(call, method.getIsolationLevel()) : call.proceed();
+        return method != null && hasJoined(method, isolation)
+                ? isolation.run(call, method.getIsolationLevel())
+                : call.proceed();
     }
 
     /** Elsewhere, a method with SUPPORTS leaves the choice of the level to the methods that it calls. */
-    private static boolean hasJoined(TransactionDefinition method) {
+    private static boolean hasJoined(TransactionDefinition method, RecordIsolation isolation) {
         try {
             var status = TransactionAspectSupport.currentTransactionStatus();
             return status.hasTransaction()
                     && !status.isNewTransaction()
+                    && isolation.appliesTo(status)
                     && method.getPropagationBehavior() != TransactionDefinition.PROPAGATION_SUPPORTS;
         } catch (NoTransactionException e) {
             // The method has a reactive transaction manager.

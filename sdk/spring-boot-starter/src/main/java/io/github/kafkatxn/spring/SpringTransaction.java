@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.InvalidIsolationLevelException;
@@ -24,6 +25,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -69,11 +71,7 @@ final class SpringTransaction implements JdbcTransaction {
         }
         // Without this call, the holder would release the connection after each statement of a JdbcTemplate.
         holder.requested();
-        this.isolation = new RecordIsolation(
-                levels,
-                level,
-                connection,
-                () -> holder.equals(TransactionSynchronizationManager.getResource(resourceKey)));
+        this.isolation = new RecordIsolation(levels, level, connection, this::sharesConnectionWith);
         isolation.bind();
         DatabaseTransactionMark.of(dataSource)
                 .ifPresent(open -> open.beforeSuspend(() -> {
@@ -118,6 +116,21 @@ final class SpringTransaction implements JdbcTransaction {
         TransactionSynchronizationManager.unbindResource(resourceKey);
         TransactionSynchronizationManager.bindResource(resourceKey, active);
         return active;
+    }
+
+    /**
+     * Compares connections, not managers. Nested methods of another database must not repeat the record, because that
+     * database would commit its earlier changes twice. But a method of a second manager of the same data source needs
+     * its level, and so does a method of this manager inside a method of another database.
+     */
+    private boolean sharesConnectionWith(TransactionStatus method) {
+        if (method instanceof DefaultTransactionStatus known) {
+            return known.getTransaction() instanceof JdbcTransactionObjectSupport jdbc
+                    && jdbc.hasConnectionHolder()
+                    && holder.equals(jdbc.getConnectionHolder());
+        }
+        // A manager that wraps others hides their connections. It can join this transaction unless that is suspended.
+        return holder.equals(TransactionSynchronizationManager.getResource(resourceKey));
     }
 
     /**

@@ -13,12 +13,17 @@ import io.github.kafkatxn.jdbc.JdbcTransform;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.RejectedRecordException;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -26,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
@@ -38,13 +44,21 @@ import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfigu
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.vendor.HibernateJpaDialect;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
 import org.springframework.transaction.interceptor.TransactionalProxy;
+import org.springframework.transaction.support.SimpleTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -148,6 +162,123 @@ class IsolationTest {
     }
 
     @Test
+    void aReadOnlyMethodSumsOneSnapshot(ReferenceCluster kafka) {
+        order(kafka, 1, List.of("a"));
+        application(false).run(context -> {
+            JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+            jdbc.execute("CREATE TABLE balance (id INT PRIMARY KEY, cents INT) AS VALUES (1, 100), (2, 0)");
+            List<Integer> totals = new CopyOnWriteArrayList<>();
+            process(
+                    kafka,
+                    context,
+                    order -> context.getBean(Methods.class).lookUp(() -> {
+                        int first = number(jdbc, "SELECT cents FROM balance WHERE id = 1");
+                        inRequest(() -> jdbc.update("UPDATE balance SET cents = 100 - cents"));
+                        totals.add(first + number(jdbc, "SELECT cents FROM balance WHERE id = 2"));
+                    }));
+            assertThat(totals).containsExactly(100);
+        });
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aLookupThatRaisesTheLevelOfALockingMethodCausesOneWarning(ReferenceCluster kafka, CapturedOutput log) {
+        order(kafka, 1, List.of("a", "b"));
+        application(false).run(context -> {
+            createAccounts(context);
+            process(kafka, context, order -> lookUpAndWithdraw(context, order));
+            assertWarnsOnce(log, "lookUp", "REPEATABLE_READ");
+            assertThat(log.getAll()).doesNotContain("readCommitted");
+        });
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void insideOneMethodTheLookupAndTheLockOverdrawNoAccount(ReferenceCluster kafka, CapturedOutput log) {
+        order(kafka, 1, List.of("a", "b"));
+        application(false).run(context -> {
+            createAccounts(context);
+            Methods methods = context.getBean(Methods.class);
+            process(kafka, context, order -> methods.readCommitted(() -> lookUpAndWithdraw(context, order)));
+            assertThat(context.getBean(JdbcTemplate.class)
+                            .queryForList("SELECT SUM(cents) FROM entries GROUP BY account", Integer.class))
+                    .containsExactly(0, 0);
+            assertThat(kafka.records("payments")).hasSize(2);
+            assertThat(log.getAll()).doesNotContain("declares the isolation level");
+        });
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aCircuitBreakerAroundAStricterMethodCausesOneWarning(ReferenceCluster kafka, CapturedOutput log) {
+        order(kafka, 1, List.of("a", "b"));
+        application(false).run(context -> {
+            Methods methods = context.getBean(Methods.class);
+            CircuitBreaker breaker = CircuitBreaker.ofDefaults("accounts");
+            process(kafka, context, order -> breaker.executeRunnable(() -> methods.serializable(() -> {})));
+            assertThat(breaker.getMetrics().getNumberOfFailedCalls()).isEqualTo(2);
+            assertWarnsOnce(log, "serializable", "SERIALIZABLE");
+        });
+    }
+
+    @Test
+    void insideOneStricterMethodACircuitBreakerCountsNoFailure(ReferenceCluster kafka) {
+        order(kafka, 1, List.of("a", "b"));
+        application(false).run(context -> {
+            Methods methods = context.getBean(Methods.class);
+            CircuitBreaker breaker = CircuitBreaker.ofDefaults("accounts");
+            process(
+                    kafka,
+                    context,
+                    order -> methods.serializable(
+                            () -> breaker.executeRunnable(() -> methods.serializable(() -> book(context, order)))));
+            assertThat(breaker.getMetrics().getNumberOfFailedCalls()).isZero();
+            assertThat(bookings(context)).containsExactly("a" + STRICT, "b" + STRICT);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void nestedMethodsOfAnotherDatabaseDoNotRepeatTheRecord(boolean jpa, ReferenceCluster kafka) {
+        order(kafka, 1, List.of("a"));
+        application(jpa).withUserConfiguration(FurtherManagers.class).run(context -> {
+            Methods methods = context.getBean(Methods.class);
+            JdbcTemplate archive = new JdbcTemplate(context.getBean("archive", DataSource.class));
+            archive.execute("CREATE TABLE archived (name VARCHAR(50))");
+            process(kafka, context, order -> {
+                methods.ofOtherDatabase(() -> archive.update("INSERT INTO archived VALUES (?)", order));
+                methods.ofOtherDatabase(() -> methods.ofOtherDatabase(() -> {}));
+                book(context, order);
+            });
+            assertThat(archive.queryForList("SELECT name FROM archived", String.class))
+                    .containsExactly("a");
+            assertThat(bookings(context)).containsExactly("a" + WEAK);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMethodOnTheConnectionOfTheRecordGetsItsLevelWithAnyManager(boolean jpa, ReferenceCluster kafka) {
+        List<String> orders = List.of("inside", "nested", "same", "wrapped");
+        order(kafka, 1, orders);
+        application(jpa).withUserConfiguration(FurtherManagers.class).run(context -> {
+            Methods methods = context.getBean(Methods.class);
+            process(kafka, context, order -> {
+                Runnable book = () -> book(context, order);
+                Runnable inside = () -> methods.ofOtherDatabase(() -> methods.serializable(book));
+                switch (order) {
+                    case "inside" -> inside.run();
+                    case "nested" -> methods.ofOtherDatabase(inside);
+                    case "same" -> methods.ofSameDataSource(book);
+                    default -> methods.ofWrappingManager(book);
+                }
+            });
+            assertThat(bookings(context))
+                    .isEqualTo(orders.stream().map(order -> order + STRICT).toList());
+        });
+    }
+
+    @Test
     @ExtendWith(OutputCaptureExtension.class)
     void aManagerThatCannotSetTheLevelCausesOneWarningAndOneRepeat(ReferenceCluster kafka, CapturedOutput log) {
         order(kafka, 1, List.of("a", "b"));
@@ -239,6 +370,50 @@ class IsolationTest {
                 .query("SELECT name FROM booked ORDER BY id", (row, number) -> row.getString(1));
     }
 
+    private static void createAccounts(ApplicationContext context) {
+        JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+        jdbc.execute("CREATE TABLE accounts (id VARCHAR(1) PRIMARY KEY) AS VALUES ('a'), ('b')");
+        jdbc.execute("CREATE TABLE entries (account VARCHAR(1), cents INT) AS SELECT id, 1 FROM accounts");
+    }
+
+    /** Between the lookup and the lock, a request withdraws the only cent of the account. */
+    private static void lookUpAndWithdraw(ApplicationContext context, String account) {
+        Methods methods = context.getBean(Methods.class);
+        JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+        String balance = "SELECT SUM(cents) FROM entries WHERE account = ?";
+        Runnable withdraw = () -> methods.readCommitted(() -> {
+            jdbc.queryForList("SELECT id FROM accounts WHERE id = ? FOR UPDATE", account);
+            if (number(jdbc, balance, account) > 0) {
+                jdbc.update("INSERT INTO entries VALUES (?, -1)", account);
+            }
+        });
+        methods.lookUp(() -> number(jdbc, balance, account));
+        inRequest(withdraw);
+        withdraw.run();
+    }
+
+    private static int number(JdbcTemplate jdbc, String query, Object... arguments) {
+        return Objects.requireNonNull(jdbc.queryForObject(query, Integer.class, arguments));
+    }
+
+    /** Another thread has its own connection and transaction. */
+    private static void inRequest(Runnable code) {
+        CompletableFuture.runAsync(code, task -> new Thread(task).start()).join();
+    }
+
+    private static void assertWarnsOnce(CapturedOutput log, String method, String level) {
+        assertThat(log.getAll().lines().filter(line -> line.contains("declares the isolation level")))
+                .singleElement()
+                .asString()
+                .contains(
+                        "WARN",
+                        Methods.class.getName() + "." + method + " declares the isolation level " + level,
+                        "The whole record gets this level",
+                        "reads after a lock can be stale",
+                        "an exception passes through the caller",
+                        "with any circuit breaker, into one @Transactional method");
+    }
+
     private static void orElse(Runnable code, Runnable afterFailure) {
         try {
             code.run();
@@ -262,6 +437,16 @@ class IsolationTest {
             code.run();
         }
 
+        @Transactional(isolation = Isolation.READ_COMMITTED)
+        public void readCommitted(Runnable code) {
+            code.run();
+        }
+
+        @Transactional(readOnly = true, isolation = Isolation.REPEATABLE_READ)
+        public void lookUp(Runnable code) {
+            code.run();
+        }
+
         @Transactional(isolation = Isolation.REPEATABLE_READ)
         public void repeatable(Runnable code) {
             code.run();
@@ -280,6 +465,73 @@ class IsolationTest {
         @Transactional(propagation = Propagation.REQUIRES_NEW, isolation = Isolation.SERIALIZABLE)
         public void separate(Runnable code) {
             code.run();
+        }
+
+        @Transactional(transactionManager = "otherDatabase", isolation = Isolation.SERIALIZABLE)
+        public void ofOtherDatabase(Runnable code) {
+            code.run();
+        }
+
+        @Transactional(transactionManager = "sameDataSource", isolation = Isolation.SERIALIZABLE)
+        public void ofSameDataSource(Runnable code) {
+            code.run();
+        }
+
+        @Transactional(transactionManager = "wrapping", isolation = Isolation.SERIALIZABLE)
+        public void ofWrappingManager(Runnable code) {
+            code.run();
+        }
+    }
+
+    static class FurtherManagers {
+        @Bean(defaultCandidate = false)
+        EmbeddedDatabase archive() {
+            return new EmbeddedDatabaseBuilder()
+                    .setType(EmbeddedDatabaseType.H2)
+                    .generateUniqueName(true)
+                    .build();
+        }
+
+        @Bean(defaultCandidate = false)
+        PlatformTransactionManager otherDatabase(@Qualifier("archive") DataSource archive) {
+            return new JdbcTransactionManager(archive);
+        }
+
+        @Bean(defaultCandidate = false)
+        PlatformTransactionManager sameDataSource(DataSource dataSource) {
+            return new JdbcTransactionManager(dataSource);
+        }
+
+        @Bean(defaultCandidate = false)
+        PlatformTransactionManager wrapping(DataSource dataSource) {
+            return new WrappingManager(new JdbcTransactionManager(dataSource));
+        }
+    }
+
+    /** Has a status of its own, as the ChainedTransactionManager of Spring Data does. */
+    private record WrappingManager(PlatformTransactionManager target) implements PlatformTransactionManager {
+        private static final class Status extends SimpleTransactionStatus {
+            final TransactionStatus wrapped;
+
+            Status(TransactionStatus wrapped) {
+                super(wrapped.isNewTransaction());
+                this.wrapped = wrapped;
+            }
+        }
+
+        @Override
+        public TransactionStatus getTransaction(@Nullable TransactionDefinition definition) {
+            return new Status(target.getTransaction(definition));
+        }
+
+        @Override
+        public void commit(TransactionStatus status) {
+            target.commit(((Status) status).wrapped);
+        }
+
+        @Override
+        public void rollback(TransactionStatus status) {
+            target.rollback(((Status) status).wrapped);
         }
     }
 
