@@ -146,8 +146,7 @@ final class InitDiagnosis {
                 coordinator.found()
                         ? "A broker at bootstrap.servers=" + servers + " has named the " + ofCoordinator + "."
                                 + reachable
-                        : "No broker answers at bootstrap.servers=" + servers
-                                + " in time. If this repeats, check the addresses, the network, security.protocol, and advertised.listeners of the brokers.",
+                        : "No broker answers at bootstrap.servers=" + servers + " in time. " + Bootstrap.IF_NO_ANSWER,
                 false);
     }
 
@@ -215,7 +214,9 @@ final class InitDiagnosis {
         properties.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, millis);
         // The short back-off of the producer is for its coordinator. Here it would only fill the log.
         properties.put(AdminClientConfig.RETRY_BACKOFF_MS_CONFIG, 100);
-        // This client exists only for a few seconds, so it reports no metrics.
+        // This client exists only for a few seconds. So it reports no metrics, and need not return to
+        // bootstrap.servers, which it would log again and again while no broker answers.
+        properties.put(AdminClientConfig.METADATA_RECOVERY_STRATEGY_CONFIG, "none");
         properties.put(AdminClientConfig.METRIC_REPORTER_CLASSES_CONFIG, List.of());
         properties.put(AdminClientConfig.ENABLE_METRICS_PUSH_CONFIG, false);
         return properties;

@@ -49,19 +49,45 @@ public final class RetryClock implements Time {
         // Another constructor takes a clock, but Java agents add their metrics reporters only in the public ones.
         KafkaProducer<K, V> producer = new KafkaProducer<>(properties, key, value);
         try {
-            Field sender = KafkaProducer.class.getDeclaredField("sender");
-            sender.setAccessible(true);
-            Field time = sender.getType().getDeclaredField("time");
-            time.setAccessible(true);
+            Object sender = senderOf(producer);
             // The I/O thread already runs. Both clocks show the same time, so it may see either one meanwhile.
-            time.set(sender.get(producer), this);
+            field(sender.getClass(), "time").set(sender, this);
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
             LOG.info(
                     "Cannot replace the clock of KafkaProducer ({}). While a coordinator is unavailable, the"
                             + " producer repeats its requests every retry.backoff.ms.",
                     e.toString());
         }
+        waitLongerForABroker(producer);
         return producer;
+    }
+
+    /**
+     * The I/O thread also waits {@code retry.backoff.ms} while it has no broker for a request to a coordinator, and
+     * logs a line after each wait. A response ends that wait. The retries of requests and of records use other copies
+     * of the setting, so a healthy producer keeps its short back-off.
+     */
+    private static void waitLongerForABroker(KafkaProducer<?, ?> producer) {
+        try {
+            Object sender = senderOf(producer);
+            Field wait = field(sender.getClass(), "retryBackoffMs");
+            wait.setLong(sender, Math.max(MAX_MILLIS, wait.getLong(sender)));
+        } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
+            LOG.info(
+                    "Cannot lengthen the wait of KafkaProducer for a broker ({}). While no broker is available, the"
+                            + " producer logs a line every retry.backoff.ms.",
+                    e.toString());
+        }
+    }
+
+    private static Object senderOf(KafkaProducer<?, ?> producer) throws ReflectiveOperationException {
+        return field(KafkaProducer.class, "sender").get(producer);
+    }
+
+    private static Field field(Class<?> type, String name) throws NoSuchFieldException {
+        Field field = type.getDeclaredField(name);
+        field.setAccessible(true);
+        return field;
     }
 
     /** Called by the I/O thread before a retry, with {@code retry.backoff.ms}. */

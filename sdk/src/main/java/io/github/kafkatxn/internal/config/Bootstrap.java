@@ -17,6 +17,11 @@ public final class Bootstrap {
     /** A name, because older versions than kafka-clients 4.4 do not have this class. */
     public static final String RESOLUTION_EXCEPTION = "org.apache.kafka.common.errors.BootstrapResolutionException";
 
+    /** What a person can check if a new client has no response from any broker. */
+    public static final String IF_NO_ANSWER =
+            "If this repeats, check the addresses, the network, security.protocol, and"
+                    + " advertised.listeners of the brokers.";
+
     /** The client has no exception class for this case, only this text at the beginning of the message. */
     private static final String UNRESOLVED = "No resolvable bootstrap urls";
 

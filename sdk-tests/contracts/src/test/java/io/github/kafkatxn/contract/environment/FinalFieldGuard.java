@@ -61,7 +61,7 @@ final class FinalFieldGuard extends URLClassLoader {
                 public void visitMethodInsn(
                         int opcode, String owner, String method, String descriptor, boolean ofInterface) {
                     if (owner.equals(Type.getInternalName(Field.class)) && method.matches("set(?!Accessible).*")) {
-                        if (!Set.of("set", "setInt", "setBoolean").contains(method)) {
+                        if (!Set.of("set", "setInt", "setLong", "setBoolean").contains(method)) {
                             throw new AssertionError("add the method " + method + " to " + Writes.class);
                         }
                         String withField = "(" + Type.getDescriptor(Field.class) + descriptor.substring(1);
@@ -91,6 +91,10 @@ final class FinalFieldGuard extends URLClassLoader {
         }
 
         public static void setInt(Field field, Object target, int value) throws IllegalAccessException {
+            set(field, target, value);
+        }
+
+        public static void setLong(Field field, Object target, long value) throws IllegalAccessException {
             set(field, target, value);
         }
 

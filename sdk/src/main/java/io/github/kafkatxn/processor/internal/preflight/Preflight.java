@@ -1,16 +1,19 @@
 package io.github.kafkatxn.processor.internal.preflight;
 
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.config.ClientCreationException;
 import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.PreflightProblem;
 import io.github.kafkatxn.result.PreflightProblem.Severity;
+import io.github.kafkatxn.result.internal.ErrorText;
 import java.util.Map;
 import java.util.Objects;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.TimeoutException;
 
 /** The preflight check: each {@link Check} of the cluster, and meanwhile the check of the databases. */
 public final class Preflight {
@@ -32,18 +35,28 @@ public final class Preflight {
         try (ClusterAdmin admin = ClusterAdmin.open(adminProperties)) {
             CheckRun run = new CheckRun(admin, adminProperties, needs, () -> deadline, () -> false);
             // If this first request fails, all others would fail for the same reason.
-            var unused = run.features().get();
-            return run.preflight();
+            KafkaException failure = run.features().failure().orElse(null);
+            // A client without TLS reads the first bytes of a TLS listener as the size of a huge response. It waits for
+            // the rest, or its thread ends with an OutOfMemoryError. Kafka reports both as a timeout.
+            return failure == null
+                    ? run.preflight()
+                    : notChecked(adminProperties, failure, failure instanceof TimeoutException);
         } catch (KafkaException e) {
-            boolean isTemporary = ClientCreationException.from("admin client", e) instanceof RetriableException;
-            Findings findings = new Findings();
-            // If a client cannot be created, only the causes of its exception say why.
-            findings.add(new PreflightProblem(
-                    isTemporary ? Severity.WARNING : Severity.ERROR,
-                    CLUSTER_NOT_CHECKED + adminProperties.get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG) + ": "
-                            + Causes.withAll(
-                                    Objects.requireNonNullElse(e.getCause(), e).toString(), e)));
-            return findings;
+            return notChecked(adminProperties, e, false);
         }
+    }
+
+    private static Findings notChecked(
+            Map<String, Object> adminProperties, KafkaException failure, boolean unanswered) {
+        boolean isTemporary = ClientCreationException.from("admin client", failure) instanceof RetriableException;
+        // If a client cannot be created, only the causes of its exception say why.
+        String message = CLUSTER_NOT_CHECKED + adminProperties.get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG) + ": "
+                + Causes.withAll(
+                        Objects.requireNonNullElse(failure.getCause(), failure).toString(), failure);
+        Findings findings = new Findings();
+        findings.add(new PreflightProblem(
+                isTemporary ? Severity.WARNING : Severity.ERROR,
+                unanswered ? ErrorText.withDetail(message, Bootstrap.IF_NO_ANSWER) : message));
+        return findings;
     }
 }
