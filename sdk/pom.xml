@@ -35,7 +35,7 @@
       <artifactId>jspecify</artifactId>
     </dependency>
     <dependency>
-      <!-- For @GuardedBy. -->
+      <!-- For @GuardedBy and @CheckReturnValue. Applications do not need this jar. -->
       <groupId>com.google.errorprone</groupId>
       <artifactId>error_prone_annotations</artifactId>
       <version>${errorprone.version}</version>

@@ -11,6 +11,7 @@ import io.github.kafkatxn.jdbc.internal.PositionGuard;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.producer.internal.LibraryProducers;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnResult;
@@ -34,7 +35,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.ApplicationRecoverableException;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -218,12 +218,9 @@ final class OutboxRelay {
         try (AutoCloseable ownership = tables::release;
                 // New settings ask the config providers again, so all clients of this takeover have current
                 // credentials.
-                var created = TransactionalProducer.create(
-                        settings.toBuilder()
-                                .transactionalId(row.transactionalId())
-                                .build(),
-                        ByteArraySerializer::new,
-                        ByteArraySerializer::new);
+                var created = LibraryProducers.create(settings.toBuilder()
+                        .transactionalId(row.transactionalId())
+                        .build());
                 TopicCheck topics = new TopicCheck(created.settings().properties())) {
             producer = created;
             positions = new PositionTopic(name, created.settings().properties());

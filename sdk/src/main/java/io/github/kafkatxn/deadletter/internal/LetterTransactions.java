@@ -6,6 +6,7 @@ import io.github.kafkatxn.internal.record.RecordParts;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.producer.internal.LibraryProducers;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnResult;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +25,7 @@ final class LetterTransactions implements AutoCloseable {
     private final StateTopic topic;
 
     LetterTransactions(ProducerSettings settings, StateTopic topic) {
-        this.producer = TransactionalProducer.create(settings, ByteArraySerializer::new, ByteArraySerializer::new);
+        this.producer = LibraryProducers.create(settings);
         this.topic = topic;
     }
 
