@@ -16,7 +16,7 @@ class ServiceCommand {
 
     public static void main(String[] args) throws Exception {
         String command = Files.readAllLines(Path.of("README.md")).stream()
-                .filter(line -> line.startsWith("mvn ") && line.contains("TransferService"))
+                .filter(line -> line.startsWith("java -jar "))
                 .findFirst()
                 .orElseThrow();
         var settings = ClusterSettings.builder().nodeProperty("auto.create.topics.enable", false);
@@ -35,7 +35,7 @@ class ServiceCommand {
                 awaitCreditsAndStop(service, kafka, 1);
 
                 kafka.produce("orders", "order-2", ORDER);
-                service = start(command.replace("service.properties", "'service.properties an-instance-name'"));
+                service = start(command + " an-instance-name");
                 awaitCreditsAndStop(service, kafka, 2);
             } finally {
                 service.destroyForcibly();

@@ -63,7 +63,7 @@ public final class SingleCallsApp {
                 if (orders.isEmpty()) {
                     continue;
                 }
-                var member = consumer.groupMetadata(); // later, the consumer may have lost these records
+                var member = consumer.groupMetadata(); // right after poll(), so that a rebalance fails the offsets
                 try (var transaction = repeat(producer::beginTransaction, running)) {
                     for (var order : orders) {
                         transaction.send(new ProducerRecord<>("payments", order.key(), "paid " + order.value()));
@@ -95,7 +95,7 @@ public final class SingleCallsApp {
         return result.fold(
                 value -> "Success",
                 error -> "Retriable", // a temporary error
-                error -> "RefreshRetriable", // a leader, a coordinator or a topic id has changed
+                error -> "RefreshRetriable", // partitionsFor has not found the topic
                 error -> "Abortable", // this transaction cannot commit
                 error -> "ApplicationRecoverable", // the client cannot recover by itself
                 error -> "InvalidConfiguration"); // a setting, a permission or a record is wrong

@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -82,7 +84,21 @@ public final class ActionFollower {
      * @param args bootstrap servers, and a name that no other running instance has
      */
     public static void main(String[] args) {
-        Launcher.run(args, ActionFollower::payOrders);
+        if (args.length != 2) {
+            System.err.println("Arguments: BOOTSTRAP_SERVERS INSTANCE");
+            System.exit(2);
+        }
+        var running = new AtomicBoolean(true);
+        var closed = new CompletableFuture<Void>();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+            running.set(false);
+            closed.join();
+        }));
+        try {
+            payOrders(args[0], args[1], running::get);
+        } finally {
+            closed.complete(null);
+        }
     }
 
     static void payOrders(String servers, String instance, BooleanSupplier running) {

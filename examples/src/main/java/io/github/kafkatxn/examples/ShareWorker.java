@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -40,7 +42,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
  *
  * <p>The group {@code workers} needs {@code share.auto.offset.reset=earliest} and
  * {@code share.isolation.level=read_committed}. Only the reference cluster has KIP-1289. On Apache Kafka this
- * application stops before it reads a job; copy {@link RowWorkers} there.
+ * application stops before it reads a job; use a {@code ShareProcessor} there.
  */
 public final class ShareWorker implements AutoCloseable {
     /** After an abort, the broker rejects a release until it has written the marker. */
@@ -74,7 +76,21 @@ public final class ShareWorker implements AutoCloseable {
      * @param args bootstrap servers, and a name that no other running instance has
      */
     public static void main(String[] args) {
-        Launcher.run(args, ShareWorker::run);
+        if (args.length != 2) {
+            System.err.println("Arguments: BOOTSTRAP_SERVERS INSTANCE");
+            System.exit(2);
+        }
+        var running = new AtomicBoolean(true);
+        var closed = new CompletableFuture<Void>();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+            running.set(false);
+            closed.join();
+        }));
+        try {
+            run(args[0], args[1], running::get);
+        } finally {
+            closed.complete(null);
+        }
     }
 
     static void run(String servers, String instance, BooleanSupplier running) {

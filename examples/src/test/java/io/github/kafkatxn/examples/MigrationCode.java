@@ -6,12 +6,8 @@ import static io.github.kafkatxn.examples.ReadmeCode.toPayment;
 
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Topic;
-import java.time.Duration;
-import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.springframework.kafka.annotation.KafkaListener;
@@ -35,22 +31,6 @@ final class MigrationCode {
                 .maxDeadLettersInARow(10)
                 .build();
         return processor;
-    }
-
-    static void kafkaProducer(boolean running, Consumer<String, String> consumer, Producer<String, String> producer) {
-        producer.initTransactions();
-        while (running) {
-            var orders = consumer.poll(Duration.ofMillis(100));
-            producer.beginTransaction();
-            try {
-                orders.forEach(order ->
-                        producer.send(new ProducerRecord<>("payments", order.key(), toPayment(order.value()))));
-                producer.sendOffsetsToTransaction(orders.nextOffsets(), consumer.groupMetadata());
-                producer.commitTransaction();
-            } catch (KafkaException e) {
-                producer.abortTransaction(); // then seek back, or replace the producer, or stop
-            }
-        }
     }
 
     @KafkaListener(topics = "orders", groupId = "payments")

@@ -28,7 +28,7 @@ class ReadmeTest {
     /** The classes whose code the guides quote. */
     private static final Pattern CODE = Pattern.compile("(ReadmeCode|MigrationCode|InDoubtCommitTest|Transfers"
             + "|LoopApp|ListApp|TransferService|TransferLoopTest|TransfersTest|Numbering|SingleCallsApp|ShareApp|ProcessorApp|LoopAppTest"
-            + "|ShareWorker|ShareWorkerMockTest"
+            + "|ShareWorker|ShareWorkerMockTest|PayOrders|PayOrdersWithKafkaProducer|ProducerRecipesTest"
             + "|Bank|BookedIds|BankOnMySqlContract"
             + "|LocalKafka|OrderController|PaymentsApplication|SerdesContract|DatabaseTest"
             + "|AgentApplication|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|Payments|PaymentsCheckTest"
