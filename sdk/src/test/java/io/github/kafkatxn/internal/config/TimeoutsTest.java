@@ -24,7 +24,7 @@ class TimeoutsTest {
     @ParameterizedTest
     @ValueSource(longs = {7_500, 10_000, 60_000})
     void aCallOutlastsAnAddressThatDropsAllPackets(long callMillis) {
-        assertThat(connectionTimeout(Map.of(), callMillis) * (1 + JITTER)).isLessThan(callMillis);
+        assertThat(connectionTimeout(Map.of(), callMillis) * (1 + JITTER)).isLessThan((double) callMillis);
     }
 
     @Test
