@@ -29,7 +29,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +73,8 @@ public final class ActionFollower {
         properties.put("enable.auto.commit", false); // otherwise a failure loses records
         properties.put("isolation.level", "read_committed");
         properties.put("auto.offset.reset", "earliest");
+        // With the other protocol, committed() can return null instead of a timeout, and the seek would repeat records.
+        properties.put("group.protocol", "classic");
         this.consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
         consumer.subscribe(List.of(topic));
     }
@@ -171,7 +172,7 @@ public final class ActionFollower {
         }
     }
 
-    /** Returns false while the coordinator is unavailable, or the consumer has not joined the group again. */
+    /** Returns false while the coordinator is unavailable. */
     private boolean seekToCommittedOffsets() {
         try {
             Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(consumer.assignment());
@@ -184,7 +185,7 @@ public final class ActionFollower {
                 }
             }
             return true;
-        } catch (UnknownMemberIdException | TimeoutException e) {
+        } catch (TimeoutException e) {
             return false;
         }
     }

@@ -53,6 +53,8 @@ public final class PayOrders {
         properties.put("enable.auto.commit", false); // Otherwise a failure loses orders.
         properties.put("isolation.level", "read_committed");
         properties.put("auto.offset.reset", "earliest");
+        // With the other protocol, committed() can return null instead of a timeout, and the seek would repeat orders.
+        properties.put("group.protocol", "classic");
         consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
         producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new);
     }
@@ -62,7 +64,7 @@ public final class PayOrders {
             consumer.subscribe(List.of("orders"));
             TxnResult<?> result = repeat(producer::init);
             while (running) {
-                result = result.fold(success -> payNextOrders(), this::recover);
+                result = result.fold(success -> payNextOrders(), error -> recover(error));
             }
         } finally {
             producer.close(); // This is the last producer. recreate() has closed the others.
@@ -98,7 +100,7 @@ public final class PayOrders {
     private TxnResult<?> recover(TxnError error) {
         switch (error.action()) {
             case RETRY_CALL -> {} // repeat() returns this only when the application stops.
-            case ABORT_AND_REPLAY, ABORT_AND_RESET_POSITIONS -> {} // The transaction is aborted already.
+            case ABORT_AND_REPLAY, ABORT_AND_RESET_POSITIONS -> {} // The end of the try has aborted.
             case RECREATE -> {
                 var next = repeat(producer::recreate);
                 if (!next.isSuccess()) {

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -59,6 +60,10 @@ class PayOrdersTest {
             order("aborted before the group has an offset");
             awaitPayments();
             assertThat(abort.hits()).isOne();
+            assertThat(admin.listGroups().all().get())
+                    .as("a consumer whose committed() never hides a timeout")
+                    .singleElement()
+                    .satisfies(group -> assertThat(group.type()).contains(GroupType.CLASSIC));
 
             ofProducer(ApiKey.END_TXN).closeAfterHandling();
             order("its response is lost");
@@ -68,12 +73,16 @@ class PayOrdersTest {
             order("its commit times out");
             awaitPayments();
 
-            admin.fenceProducers(List.of(ID)).all().get();
             FaultRule init = ofProducer(ApiKey.INIT_PRODUCER_ID).everyTime().dropBeforeHandling();
+            admin.fenceProducers(List.of(ID)).all().get();
+            order("fenced, and the next init times out");
+            removeAfterATimeout(init);
+            awaitPayments();
+
             FaultRule offsets =
                     kafka.faults().on(ApiKey.OFFSET_FETCH).everyTime().dropBeforeHandling();
-            order("fenced, and the recovery times out");
-            removeAfterATimeout(init);
+            ofProducer(ApiKey.PRODUCE).answerWith(Errors.TRANSACTION_ABORTABLE);
+            order("aborted, and the question for the offsets times out");
             removeAfterATimeout(offsets);
             awaitPayments();
 
@@ -132,6 +141,8 @@ class PayOrdersTest {
                 TIMEOUT_MILLIS,
                 "request.timeout.ms",
                 TIMEOUT_MILLIS + 300,
+                "group.protocol",
+                "consumer",
                 "heartbeat.interval.ms",
                 500,
                 "fetch.max.wait.ms",
@@ -142,6 +153,7 @@ class PayOrdersTest {
         Map<String, Object> properties = new HashMap<>();
         properties.put("bootstrap.servers", kafka.bootstrapServers());
         properties.put("transactional.id", ID);
+        properties.put("client.id", ID);
         properties.put("max.block.ms", TIMEOUT_MILLIS);
         properties.put("request.timeout.ms", TIMEOUT_MILLIS + 300);
         return properties;
@@ -153,7 +165,7 @@ class PayOrdersTest {
     }
 
     private Fault ofProducer(ApiKey request) {
-        return kafka.faults().on(request).transactionalId(ID);
+        return kafka.faults().on(request).clientId(ID);
     }
 
     private void order(String order) {

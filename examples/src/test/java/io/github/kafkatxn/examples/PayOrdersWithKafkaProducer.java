@@ -28,6 +28,8 @@ final class PayOrdersWithKafkaProducer {
         properties.put("enable.auto.commit", false);
         properties.put("isolation.level", "read_committed");
         properties.put("auto.offset.reset", "earliest");
+        // With the other protocol, committed() can return null instead of a timeout, and the seek would repeat orders.
+        properties.put("group.protocol", "classic");
         this.consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
         this.producerProperties = producerProperties;
         this.producer = new KafkaProducer<>(producerProperties, new StringSerializer(), new StringSerializer());

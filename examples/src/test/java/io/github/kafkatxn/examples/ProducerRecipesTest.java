@@ -80,13 +80,14 @@ class ProducerRecipesTest {
     @WithKafka
     void aProducerHasItsRetriesAndMeters(ReferenceCluster kafka) {
         var registry = new SimpleMeterRegistry();
+        String servers = kafka.bootstrapServers();
         var metrics = TransactionMetrics.create(registry);
         var retry = RetryConfig.custom()
                 .maxAttempts(5)
                 .intervalFunction(IntervalFunction.ofExponentialRandomBackoff(Duration.ofMillis(100), 2))
                 .build();
         var settings = ProducerSettings.builder()
-                .bootstrapServers(kafka.bootstrapServers())
+                .bootstrapServers(servers)
                 .transactionalId("payment-service-a")
                 .callTimeout(Duration.ofMinutes(1))
                 .retry(retry)

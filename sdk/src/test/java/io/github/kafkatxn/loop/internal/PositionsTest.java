@@ -506,7 +506,7 @@ class PositionsTest {
     private List<TopicPartition> failEachTurn(int seconds, long fetchMillis, long attemptMillis) {
         List<TopicPartition> attempts = new ArrayList<>();
         Map<TopicPartition, Long> arrivals = new LinkedHashMap<>();
-        long end = now + seconds * 1_000 * MILLI;
+        long end = now + seconds * 1_000L * MILLI;
         while (now < end) {
             positions.prepare(consumer, false, now);
             for (var position : positions.where(each -> !each.isPaused())) {
