@@ -7,6 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,7 +16,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Some calls of KafkaProducer have no timeout ({@code flush}) or can exceed it ({@code close} while a callback
  * blocks). Running each call on another thread would cost more than the call itself. One daemon thread checks the
- * deadlines of all interrupters of the JVM every {@value #TICK_MILLIS} ms. It runs only while one of them is open.
+ * deadlines of all interrupters of the JVM every {@value #TICK_MILLIS} ms. It runs only while one of them is open, and
+ * rests while none of them watches a call.
  *
  * <p>Before an interrupter interrupts a thread, it reads the interrupt flag to find out whether the application has
  * already interrupted the thread. So it must not watch code that clears the flag, continues to wait, and sets the flag
@@ -45,6 +47,9 @@ final class DeadlineInterrupter implements AutoCloseable {
     private static final Object LOCK = new Object();
     private static boolean running;
 
+    /** The watching thread, while it waits without a timeout or is about to. */
+    private static volatile @Nullable Thread resting;
+
     private final AtomicInteger state = new AtomicInteger(IDLE);
     private volatile long deadline;
     private volatile Thread caller = Thread.currentThread();
@@ -73,6 +78,7 @@ final class DeadlineInterrupter implements AutoCloseable {
             deadline = System.nanoTime();
             watched();
         }
+        endRest();
     }
 
     /** Ends the watch, on the thread that armed it. */
@@ -80,6 +86,7 @@ final class DeadlineInterrupter implements AutoCloseable {
         Verdict verdict = end();
         if (closed) {
             OPEN.remove(this);
+            endRest();
         }
         return verdict;
     }
@@ -98,6 +105,7 @@ final class DeadlineInterrupter implements AutoCloseable {
             if (state.get() != IDLE) {
                 watched(); // A call has begun meanwhile. disarm() removes this object.
             }
+            endRest();
         }
     }
 
@@ -142,6 +150,22 @@ final class DeadlineInterrupter implements AutoCloseable {
         state.set(FIRED);
     }
 
+    /**
+     * An idle producer must not cost 50 wake-ups a second, but its next call needs its deadline. This thread announces
+     * its rest before it looks, and {@link #arm} changes its state before it looks. So one of them sees the other.
+     */
+    private static void restWithoutCalls() {
+        resting = Thread.currentThread();
+        if (!OPEN.isEmpty() && OPEN.stream().allMatch(interrupter -> interrupter.state.get() == IDLE)) {
+            LockSupport.park();
+        }
+        resting = null;
+    }
+
+    private static void endRest() {
+        LockSupport.unpark(resting);
+    }
+
     private static void watch() {
         while (true) {
             synchronized (LOCK) {
@@ -155,6 +179,7 @@ final class DeadlineInterrupter implements AutoCloseable {
                 long now = System.nanoTime();
                 OPEN.forEach(interrupter -> interrupter.fireIfLate(now));
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS));
+                restWithoutCalls();
             } catch (Throwable e) {
                 // For example an OutOfMemoryError. Without this thread, calls could block forever.
                 LOG.warn("The thread that watches the deadlines continues after an error", e);

@@ -42,6 +42,29 @@ class DeadlineInterrupterTest {
     }
 
     @Test
+    void restsWithoutACallButInterruptsTheNextOne() {
+        try (DeadlineInterrupter interrupter = DeadlineInterrupter.open()) {
+            awaitRest();
+
+            interrupter.arm(System.nanoTime());
+
+            assertThat(waitForInterrupt()).isTrue();
+            assertThat(interrupter.disarm()).isEqualTo(Verdict.LATE);
+            awaitRest();
+        }
+    }
+
+    /** A thread that waits with a timeout has another state. */
+    private static void awaitRest() {
+        long end = System.nanoTime() + Duration.ofSeconds(20).toNanos();
+        while (Thread.getAllStackTraces().keySet().stream()
+                .noneMatch(thread -> thread.getName().equals(WATCHDOG) && thread.getState() == Thread.State.WAITING)) {
+            assertThat(end - System.nanoTime()).as("time left for the rest").isPositive();
+            LockSupport.parkNanos(1_000_000);
+        }
+    }
+
+    @Test
     void doesNotInterruptACallThatEndsInTime() {
         try (DeadlineInterrupter interrupter = DeadlineInterrupter.open()) {
             interrupter.arm(System.nanoTime() + Duration.ofHours(1).toNanos());
