@@ -271,6 +271,30 @@ final class Broker implements AutoCloseable {
         return topic;
     }
 
+    /** Creates a topic with one partition, and writes it in transactions of this size. Each tenth one is aborted. */
+    @SuppressWarnings("FutureReturnValueIgnored") // commitTransaction() throws if a record was not sent.
+    String newTransactionalInput(int transactions, int recordsOfEach) throws Exception {
+        String topic = newTopic("input", 1);
+        Map<String, Object> properties = new HashMap<>(connection);
+        properties.putAll(Map.of("transactional.id", topic, "linger.ms", 20, "retry.backoff.ms", 1));
+        try (var producer = Clients.producer(bootstrapServers, properties)) {
+            producer.initTransactions();
+            for (int transaction = 0; transaction < transactions; transaction++) {
+                producer.beginTransaction();
+                for (int i = 0; i < recordsOfEach; i++) {
+                    producer.send(new ProducerRecord<>(topic, Shape.SIMPLE.key(i), Shape.SIMPLE.value()));
+                }
+                producer.flush();
+                if (transaction % 10 == 5) {
+                    producer.abortTransaction();
+                } else {
+                    producer.commitTransaction();
+                }
+            }
+        }
+        return topic;
+    }
+
     static Serde<byte[]> rejectingSerde() {
         return Serdes.serdeFrom(new ByteArraySerializer(), (topic, value) -> {
             if (value[0] == BAD) {

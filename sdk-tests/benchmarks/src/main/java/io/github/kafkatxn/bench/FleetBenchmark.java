@@ -32,8 +32,8 @@ final class FleetBenchmark {
         for (Candidate candidate : List.of(PROCESSOR, RECORD_LOOP, SPRING_TUNED, STREAMS)) {
             candidates.put(candidate.id, () -> measure(broker, candidate));
         }
-        // Small transactions need longer than a backlog until the JIT compilers have finished.
-        Rounds.warmUp("fleet", warmUp.multipliedBy(6), candidates);
+        // Small transactions need longer than a backlog until the JIT compilers have finished: six minutes.
+        Rounds.warmUp("fleet", warmUp.multipliedBy(36).dividedBy(5), candidates);
         Rounds<Map<Integer, Latency>> measured = Rounds.run("fleet", 0, rounds, candidates);
         for (int rate : RATES) {
             Rounds<Latency> atRate = measured.map(results -> Objects.requireNonNull(results.get(rate)));

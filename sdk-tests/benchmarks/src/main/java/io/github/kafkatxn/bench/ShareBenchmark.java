@@ -22,6 +22,8 @@ final class ShareBenchmark {
     private static final int INSTANCES = 3;
     private static final int SLOW_RECORDS = 24;
     private static final int LANES = 16;
+    private static final int SENT_TRANSACTIONS = 8_000;
+    private static final int JOBS_OF_A_TRANSACTION = 20;
     private static final String NO_LEDGER = "processor";
     private static final String LEDGER = "processor with a ledger";
     private static final String PLAIN = "plain clients";
@@ -35,11 +37,13 @@ final class ShareBenchmark {
     void run() throws Exception {
         Rounds<Long> oneLane;
         Rounds<Long> manyLanes;
+        Rounds<Long> afterTransactions;
         Rounds<Long> withKip;
         String slow;
         try (Broker broker = Broker.ofApacheKafka()) {
             oneLane = compare("Apache Kafka", broker, true);
             manyLanes = compareOnOnePartition(broker);
+            afterTransactions = compareAfterTransactions(broker);
             slow = distributeSlowRecords(broker);
         }
         try (Broker broker = Broker.ofReferenceCluster()) {
@@ -50,6 +54,8 @@ final class ShareBenchmark {
         double exactlyOnce = printRatio("exactly-once with KIP-1289 on the reference cluster", withKip, NO_LEDGER);
         printRatio(LANES + " lanes on one partition with a ledger", manyLanes, LEDGER);
         printRatio(LANES + " lanes on one partition with at-least-once", manyLanes, NO_LEDGER);
+        printRatio("transactional input with a ledger", afterTransactions, LEDGER);
+        printRatio("transactional input with at-least-once", afterTransactions, NO_LEDGER);
         System.out.printf("records of each of %d instances with a transform of 1 s: %s%n", INSTANCES, slow);
         System.out.printf(Locale.ROOT, "share %.2f%n", Math.min(ledger, Math.min(atLeastOnce, exactlyOnce)));
     }
@@ -76,6 +82,15 @@ final class ShareBenchmark {
         copies(broker, LANES, true)
                 .forEach((name, copy) -> candidates.put(name, () -> Throughput.ofManyMembers(broker, copy, input)));
         return Rounds.run("Apache Kafka, " + LANES + " lanes on one partition, records/s", rounds, candidates);
+    }
+
+    /** The input of a queue behind this library has markers and aborted records. */
+    private Rounds<Long> compareAfterTransactions(Broker broker) throws Exception {
+        String input = broker.newTransactionalInput(SENT_TRANSACTIONS, JOBS_OF_A_TRANSACTION);
+        Map<String, Callable<Long>> candidates = new LinkedHashMap<>();
+        copies(broker, 1, true)
+                .forEach((name, copy) -> candidates.put(name, () -> Throughput.ofManyMembers(broker, copy, input)));
+        return Rounds.run("Apache Kafka, transactional input, offsets/s", rounds, candidates);
     }
 
     private static Map<String, Copy> copies(Broker broker, int members, boolean withLedger) throws Exception {

@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 
 /** How many records a member of a share group acquires, and when it commits them. */
 class AcquisitionSizeTest extends CoreFixture {
     private int workers = 1;
+    private long nextOffset;
     private byte[] value = new byte[0];
 
     @Test
@@ -40,6 +43,28 @@ class AcquisitionSizeTest extends CoreFixture {
     @Test
     void slowCommitsDoNotShrinkTheSize() {
         assertThat(IntStream.range(0, 4).map(poll -> process(0, 3_000))).containsExactly(1, 2, 4, 8);
+    }
+
+    @Test
+    void theSizeAlsoDoublesIfAMarkerFollowsEachJob() {
+        assertThat(IntStream.range(0, 8).map(poll -> processAmongGaps(2, 0)))
+                .containsExactly(1, 2, 4, 8, 16, 32, 64, 128);
+    }
+
+    @Test
+    void gapsDoNotRaiseTheSizeAboveTheJobsOfOneSecond() {
+        assertThat(IntStream.range(0, 8).map(poll -> processAmongGaps(2, 100)))
+                .containsExactly(1, 2, 4, 8, 10, 10, 10, 10);
+    }
+
+    @Test
+    void theJobsOfOtherMembersDoNotProveALargeSize() {
+        for (long offset = 0; offset < 3_000; offset += 300) {
+            acquire(LongStream.of(offset));
+            finish(0, 0);
+        }
+
+        assertThat(core.input().acquisitionSize(now)).isEqualTo(4);
     }
 
     @Test
@@ -124,15 +149,32 @@ class AcquisitionSizeTest extends CoreFixture {
         return size;
     }
 
+    /** As {@link #process}, in a partition whose jobs have this distance. */
+    private int processAmongGaps(int distance, long transformMillis) {
+        int size = core.input().acquisitionSize(now);
+        acquire(LongStream.range(nextOffset, nextOffset + size).filter(offset -> offset % distance == 0));
+        nextOffset += size;
+        finish(transformMillis, 0);
+        return size;
+    }
+
     private void acquire(int count) {
+        acquire(LongStream.range(0, count));
+    }
+
+    private void acquire(LongStream offsets) {
         core.input()
                 .acquired(
-                        IntStream.range(0, count)
-                                .mapToObj(offset -> new BufferedRecord(
-                                        assign("in", PartitionRules.SHARED_RECORD),
-                                        new ConsumerRecord<>("in", 0, offset, null, value)))
+                        offsets.mapToObj(offset -> new BufferedRecord(
+                                        queueOfJob(), new ConsumerRecord<>("in", 0, offset, null, value)))
                                 .toList(),
                         now);
+    }
+
+    private PartitionQueue queueOfJob() {
+        var queue = new PartitionQueue(new TopicPartition("in", 0), null, PartitionRules.SHARED_RECORD);
+        core.input().assigned(queue);
+        return queue;
     }
 
     private void finish(long transformMillis, long commitMillis) {
