@@ -2,16 +2,21 @@ package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.Answers;
+import io.github.kafkatxn.internal.admin.RepeatedQuestion;
+import io.github.kafkatxn.internal.topic.HeldOffsets;
 import io.github.kafkatxn.internal.topic.PartitionEnds;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.loop.internal.PartitionPosition;
+import io.github.kafkatxn.loop.internal.PartitionPosition.Stage;
 import io.github.kafkatxn.loop.internal.SuspectRecords;
 import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.processor.PartitionStatus.Wait;
 import io.github.kafkatxn.processor.WaitReason;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -26,6 +31,7 @@ final class GroupStatus {
     private final LoopParts<?, ?> parts;
     private final Collection<? extends PartitionPosition<?, ?>> positions;
     private final PartitionEnds ends;
+    private final HeldOffsets heldOffsets = new HeldOffsets();
     private final RepeatedQuestion<Map<TopicPartition, Long>> question;
 
     /** The positions are a view of the assigned partitions. */
@@ -57,6 +63,12 @@ final class GroupStatus {
         if (!positions.isEmpty()) {
             question.poll(LAG_INTERVAL).flatMap(Answer::value).ifPresent(found -> found.forEach(ends::put));
         }
+        heldOffsets.replace(
+                positions.stream()
+                        .filter(each -> each.is(Stage.UNSTABLE))
+                        .map(each -> each.partition)
+                        .collect(Collectors.toSet()),
+                System.nanoTime());
         parts.status.publish(positions.stream()
                 .map(each -> new PartitionStatus(
                         each.partition,
@@ -70,6 +82,11 @@ final class GroupStatus {
         SuspectRecords suspicion = position.suspicion() != null ? position.suspicion() : outageOfAll;
         if (suspicion != null) {
             return LoopStatus.waitOf(suspicion, position.offset());
+        }
+        OptionalLong held = heldOffsets.since(position.partition);
+        if (held.isPresent()) {
+            Instant since = LoopStatus.instantOf(held.getAsLong());
+            return new Wait(position.offset(), WaitReason.OPEN_TRANSACTION, since, HeldOffsets.CAUSE, null);
         }
         return ends.transactionAt(position.partition, position.offset())
                 .map(open -> new Wait(

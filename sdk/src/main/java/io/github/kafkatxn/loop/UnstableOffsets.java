@@ -3,17 +3,17 @@ package io.github.kafkatxn.loop;
 import static io.github.kafkatxn.loop.internal.PartitionPosition.partitionsOf;
 
 import io.github.kafkatxn.internal.admin.Answer;
+import io.github.kafkatxn.internal.admin.GroupQueries.Stability;
+import io.github.kafkatxn.internal.admin.RepeatedQuestion;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.loop.internal.PartitionPosition;
 import io.github.kafkatxn.loop.internal.PartitionPosition.Stage;
 import io.github.kafkatxn.loop.internal.Positions;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.UnstableOffsetCommitException;
 
 /**
  * Finds the new partitions whose offsets are in an open transaction, for example of a member that has died. A consumer
@@ -25,9 +25,6 @@ import org.apache.kafka.common.errors.UnstableOffsetCommitException;
 final class UnstableOffsets<K, V> {
     /** After an ordinary rebalance, the consumer has all offsets before the first question. */
     private static final Duration INTERVAL = Duration.ofSeconds(1);
-
-    /** A partition without an answer is in neither set. */
-    private record Stability(Set<TopicPartition> stable, Set<TopicPartition> unstable) {}
 
     private final LoopParts<?, ?> parts;
     private final Positions<K, V> positions;
@@ -50,7 +47,7 @@ final class UnstableOffsets<K, V> {
             return List.of();
         }
         setAside(positions.in(Stage.FETCHING), answer.get());
-        return among(positions.in(Stage.UNSTABLE), answer.get().stable);
+        return among(positions.in(Stage.UNSTABLE), answer.get().stable());
     }
 
     /** Sets the unstable ones of these partitions aside. Waits for the brokers. */
@@ -67,20 +64,11 @@ final class UnstableOffsets<K, V> {
     }
 
     private Answer<Stability> ask(List<PartitionPosition<K, V>> asked, Deadline deadline) {
-        var offsets = parts.admin.groups().stableOffsets(parts.input.groupId(), partitionsOf(asked), deadline);
-        return offsets.settled().map(answers -> {
-            Set<TopicPartition> unstable = new HashSet<>();
-            answers.forEach((partition, answer) -> {
-                if (answer.failure().orElse(null) instanceof UnstableOffsetCommitException) {
-                    unstable.add(partition);
-                }
-            });
-            return new Stability(answers.values().keySet(), unstable);
-        });
+        return parts.admin.groups().stability(parts.input.groupId(), partitionsOf(asked), deadline);
     }
 
     private void setAside(List<PartitionPosition<K, V>> fetching, Stability answer) {
-        List<PartitionPosition<K, V>> unstable = among(fetching, answer.unstable);
+        List<PartitionPosition<K, V>> unstable = among(fetching, answer.unstable());
         if (!unstable.isEmpty()) {
             unstable.forEach(positions::unstable);
             parts.reports.info("an open transaction contains the offsets of " + partitionsOf(unstable)

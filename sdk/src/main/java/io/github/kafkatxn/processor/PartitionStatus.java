@@ -21,13 +21,13 @@ public record PartitionStatus(
     /**
      * The record for which a partition waits.
      *
-     * @param offset of the record
+     * @param offset of the record; -1 if the partition has no position yet
      * @param reason why it is not committed
      * @param since when the partition began to wait for it, as far as this instance knows
      * @param failure the exception of its last failed attempt, as text, or the cause for which the partition is not
      *     read; empty if there is none
-     * @param transactionalId of the other producer, for {@link WaitReason#OPEN_TRANSACTION}. Null for other reasons,
-     *     and if the processor may not describe that id
+     * @param transactionalId of the other producer, for {@link WaitReason#OPEN_TRANSACTION}. Null for other reasons, if
+     *     the processor may not describe that id, and if the transaction holds the group's offset
      */
     public record Wait(
             long offset,

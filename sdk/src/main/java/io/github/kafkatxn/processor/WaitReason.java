@@ -21,7 +21,10 @@ public enum WaitReason {
     COMMIT,
     /** The processor, or {@linkplain ExactlyOnceProcessor#pause(String) this topic}, is paused. */
     PAUSED,
-    /** Another producer has an open transaction in the input partition, so the processor cannot read later records. */
+    /**
+     * Another producer has an open transaction in the input partition, so the processor cannot read later records. Or
+     * an open transaction contains the group's offset of the partition, so the partition has no position yet.
+     */
     OPEN_TRANSACTION,
 
     /**
@@ -46,5 +49,11 @@ public enum WaitReason {
      * The record is a retry or a replay of a {@linkplain ProcessorBuilder#formerGroups former group}, which may still
      * process it.
      */
-    FORMER_GROUP
+    FORMER_GROUP,
+
+    /**
+     * A share group has reached more aborted records than fit into the window of the broker, which then delivers no
+     * further record of the partition. This wait does not end by itself. Its failure names the offsets and the remedy.
+     */
+    ABORTED_RECORDS
 }

@@ -6,6 +6,7 @@ import static io.github.kafkatxn.internal.admin.Requests.until;
 import io.github.kafkatxn.internal.wire.Deadline;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -32,6 +33,9 @@ import org.apache.kafka.common.errors.UnstableOffsetCommitException;
 
 /** The questions and changes of a {@link ClusterAdmin} that concern consumer groups and share groups. */
 public final class GroupQueries {
+    /** Whether open transactions contain the offsets of partitions. One without an answer is in neither set. */
+    public record Stability(Set<TopicPartition> stable, Set<TopicPartition> unstable) {}
+
     private final Requests requests;
 
     GroupQueries(Requests requests) {
@@ -109,6 +113,19 @@ public final class GroupQueries {
                     }
                     return Optional.ofNullable(offsets.get(partition));
                 }));
+    }
+
+    /** {@return which of the offsets the coordinator calls unstable} A former coordinator may have answered. */
+    public Answer<Stability> stability(String group, Collection<TopicPartition> partitions, Deadline deadline) {
+        return stableOffsets(group, partitions, deadline).settled().map(answers -> {
+            Set<TopicPartition> unstable = new HashSet<>();
+            answers.forEach((partition, answer) -> {
+                if (answer.failure().orElse(null) instanceof UnstableOffsetCommitException) {
+                    unstable.add(partition);
+                }
+            });
+            return new Stability(answers.values().keySet(), unstable);
+        });
     }
 
     private Answers<String, Map<TopicPartition, OffsetAndMetadata>> fetch(

@@ -30,7 +30,11 @@ public final class RecordSearch implements AutoCloseable {
     private static final int SHORT_FETCH_WAIT_MILLIS = 5;
 
     /** The offsets from {@code from} up to, but without, {@code to}. */
-    public record Range(long from, long to) {}
+    public record Range(long from, long to) {
+        public long length() {
+            return to - from;
+        }
+    }
 
     private final Map<String, Object> client;
     private final int fetchWaitMillis;

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal;
 
+import io.github.kafkatxn.internal.topic.HeldOffsets;
 import io.github.kafkatxn.internal.topic.PartitionEnds;
 import io.github.kafkatxn.processor.DeadLetterResult;
 import io.github.kafkatxn.processor.PartitionStatus;
@@ -27,12 +28,19 @@ public final class LaneOperations {
     private final LaneContext lane;
     private final SharedCore.ForStatus shared;
     private final PartitionEnds ends;
+    private final HeldOffsets heldOffsets;
     private final Workers workers;
 
-    LaneOperations(LaneContext lane, SharedCore.ForStatus shared, PartitionEnds ends, Workers workers) {
+    LaneOperations(
+            LaneContext lane,
+            SharedCore.ForStatus shared,
+            PartitionEnds ends,
+            HeldOffsets heldOffsets,
+            Workers workers) {
         this.lane = lane;
         this.shared = shared;
         this.ends = ends;
+        this.heldOffsets = heldOffsets;
         this.workers = workers;
     }
 
@@ -57,7 +65,12 @@ public final class LaneOperations {
                                 WaitReason.OPEN_TRANSACTION,
                                 instant(open.since()),
                                 "",
-                                open.transactionalId())));
+                                open.transactionalId())))
+                .or(() -> heldOffsets.since(queue.partition).stream()
+                        .filter(since -> position < 0)
+                        .mapToObj(since -> new PartitionStatus.Wait(
+                                position, WaitReason.OPEN_TRANSACTION, instant(since), HeldOffsets.CAUSE, null))
+                        .findAny());
         return new PartitionStatus(queue.partition, position, ends.lag(queue.partition, position), wait.orElse(null));
     }
 

@@ -1,10 +1,12 @@
 package io.github.kafkatxn.contract.share;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
+import io.github.kafkatxn.contract.support.Sender;
 import io.github.kafkatxn.contract.support.ShareFixture;
 import io.github.kafkatxn.processor.Guarantee;
 import io.github.kafkatxn.processor.Processor;
@@ -25,6 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -59,6 +62,59 @@ public abstract class ShareProcessorContract extends ShareFixture {
         assertThat(events.started()).containsExactly(guarantee());
         assertThat(processor.guarantee()).contains(guarantee());
         assertThat(awaitStop(processor).kind()).isEqualTo(Kind.REQUESTED);
+    }
+
+    /** The broker counts markers and aborted records against the size of an acquisition. */
+    @Test
+    void jobsThatWereSentOneByOneShareTheirCommits() {
+        Topics topics = shareTopics(1);
+        try (var sender = new Sender(target(), topics)) {
+            for (int job = 0; job < 100; job++) {
+                (job % 10 == 9 ? sender.abort(3) : sender).commit(1);
+            }
+        }
+        ProcessorEvents events = new ProcessorEvents();
+
+        startShare(topics, withLongTimeouts(settings(topics)).transactionListener(events), topics.copy());
+
+        assertAllDone(topics);
+        assertThat(events.ends()).isNotEmpty().hasSizeLessThan(50);
+    }
+
+    /** The second check finds a finished queue, whose stored start offset is before the start of the log. */
+    @Test
+    void onlyTheDeletionOfUnfinishedJobsIsAWarning() {
+        Topics topics = shareTopics(1);
+        new Sender(target(), topics).commit(10).close();
+        awaitAcknowledged(startShare(topics, withLongTimeouts(settings(topics)), topics.copy()), topics);
+        closeProcessors();
+        new Sender(target(), topics).commit(100).close();
+        deleteInputBefore(topics, 101);
+        topics.fed().subList(10, 100).clear();
+
+        try (var log = new CapturedLog()) {
+            startShare(topics, withLongTimeouts(settings(topics)).lanes(2), topics.copy());
+            awaitOutputs(topics);
+            eventually("the warning")
+                    .until(() -> !log.lines("has deleted records").isEmpty());
+            closeProcessors();
+
+            assertThat(log.lines("has deleted records"))
+                    .singleElement()
+                    .asString()
+                    .containsPattern(topics.group() + ".* 9[01] offsets of " + topics.partition(0));
+        }
+        deleteInputBefore(topics, probe().logEnd(topics.in()));
+        assertThat(create(settings(topics).on(topics.input(), topics.copy()))
+                        .preflight(Duration.ofMinutes(1), List.of()))
+                .noneMatch(problem -> problem.message().contains("deleted"));
+    }
+
+    private void deleteInputBefore(Topics topics, long offset) {
+        probe().awaitNoOpenTransaction(topics.in());
+        get(probe().admin()
+                .deleteRecords(Map.of(topics.partition(0), RecordsToDelete.beforeOffset(offset)))
+                .all());
     }
 
     @Test
@@ -386,7 +442,9 @@ public abstract class ShareProcessorContract extends ShareFixture {
         assertThat(tried).isEmpty();
         assertThat(events.deadLetters())
                 .singleElement()
-                .satisfies(dead -> assertThat(dead.cause()).message().containsPattern("delivered [4-9] times"));
+                .satisfies(dead -> assertThat(dead.cause())
+                        .message()
+                        .containsPattern("delivered [4-9] times.*aborted a transaction"));
     }
 
     @ParameterizedTest

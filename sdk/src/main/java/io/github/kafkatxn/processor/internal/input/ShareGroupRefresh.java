@@ -4,10 +4,12 @@ import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.ClusterCheck;
+import io.github.kafkatxn.processor.internal.cluster.ShareStalls;
 import io.github.kafkatxn.processor.internal.preflight.ShareGroupConfig;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,7 +35,7 @@ final class ShareGroupRefresh {
     private final List<Query<?>> queries;
     private final LaneContext lane;
 
-    ShareGroupRefresh(LaneContext lane, AdminQueries cluster, ClusterCheck check) {
+    ShareGroupRefresh(LaneContext lane, AdminQueries cluster, ClusterCheck check, ShareStalls stalls) {
         this.lane = lane;
         String group = lane.settings.groupId;
         this.queries = lane.number != 0
@@ -59,7 +61,12 @@ final class ShareGroupRefresh {
                         new Query<>(
                                 "lag",
                                 () -> cluster.admin().groups().shareOffsets(group, cluster.deadline()),
-                                this::reportLag));
+                                offsets -> {
+                                    reportLag(offsets);
+                                    stalls.reported(
+                                            startsBehind(offsets, check.group()),
+                                            check.group().window());
+                                }));
     }
 
     /** Applies the responses that have arrived, and asks again if it is time. */
@@ -80,6 +87,21 @@ final class ShareGroupRefresh {
                 .mapToLong(info -> Math.max(0, info.lag().orElse(0L)))
                 .sum();
         lane.notifyListeners(listener -> listener.onLag(lane.number, lag));
+    }
+
+    /** Without a stored start offset, only a group that starts at the earliest record has a known one. */
+    private Map<TopicPartition, Long> startsBehind(
+            Map<TopicPartition, Optional<SharePartitionOffsetInfo>> offsets, ShareGroupConfig group) {
+        Map<TopicPartition, Long> starts = new HashMap<>();
+        offsets.forEach((partition, stored) -> {
+            boolean mayBeBehind = stored.map(info -> info.lag().orElse(1L) > 0).orElse(group.startsAtEarliest());
+            if (mayBeBehind && lane.settings.inputs.subscription().contains(partition.topic())) {
+                starts.put(
+                        partition,
+                        stored.map(SharePartitionOffsetInfo::startOffset).orElse(-1L));
+            }
+        });
+        return starts;
     }
 
     /** One repeated request. After a failure, the previous response stays valid. */

@@ -22,9 +22,11 @@ public enum Check {
     SHARE_SETTINGS("the settings of the share group", AtStart.STOPS, ShareChecks::settings),
     SHARE_COMMITS("that the processor may commit claims and dead letters", AtStart.STOPS, ShareChecks::mayCommit),
     TRANSACTIONS("the transactional ids", AtStart.SKIPPED, ClusterChecks::transactions),
+    DELETED_JOBS("for deleted jobs", AtStart.WARNS, DeletedJobsCheck::run),
     TOPIC_NEEDS("the settings of the library's topics", AtStart.WARNS, LibraryTopicCheck::allNeeds),
     RETRIES("the open retries", AtStart.WARNS, RetryCheck::run),
-    SHARE_STATE("the topic for the state of share groups", AtStart.WARNS, ShareStateCheck::run);
+    SHARE_STATE("the topic for the state of share groups", AtStart.WARNS, ShareStateCheck::run),
+    BROKER_QUEUE("the broker's dead-letter queue", AtStart.WARNS, BrokerQueueCheck::run);
 
     /** What a check means for the start of a processor. */
     enum AtStart {

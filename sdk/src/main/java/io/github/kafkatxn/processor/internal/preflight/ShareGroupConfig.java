@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
  * @param values without the settings that the broker does not report
  */
 public record ShareGroupConfig(String groupId, Map<String, String> values) {
+    /** How many offsets after its start offset the group can have of one partition. */
+    public static final String WINDOW = "share.partition.max.record.locks";
+
+    private static final String DEFAULT_WINDOW = "2000";
     private static final String RENEWALS = "share.renew.acknowledge.enable";
 
     /** The highest delivery limit that brokers allow by default. */
@@ -28,6 +32,15 @@ public record ShareGroupConfig(String groupId, Map<String, String> values) {
     public OptionalInt deliveryLimit() {
         String limit = values.get(DELIVERY_LIMIT);
         return limit == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(limit));
+    }
+
+    /** {@return the value of {@link #WINDOW}, or Kafka's default if the brokers do not report it} */
+    public int window() {
+        return Integer.parseInt(values.getOrDefault(WINDOW, DEFAULT_WINDOW));
+    }
+
+    public boolean startsAtEarliest() {
+        return has(RESET, "earliest");
     }
 
     public boolean allowsRenewals() {
@@ -66,7 +79,7 @@ public record ShareGroupConfig(String groupId, Map<String, String> values) {
 
     public List<ShareGroupCorrection> corrections(int maxDeliveries, @Nullable String replayTopic) {
         List<ShareGroupCorrection> corrections = new ArrayList<>();
-        if (replayTopic != null && !has(RESET, "earliest")) {
+        if (replayTopic != null && !startsAtEarliest()) {
             corrections.add(new ShareGroupCorrection(
                     RESET, "earliest", Severity.ERROR, "so it can skip the replays in replayTopic=" + replayTopic));
         } else {

@@ -1,6 +1,5 @@
-package io.github.kafkatxn.loop;
+package io.github.kafkatxn.internal.admin;
 
-import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.wire.Deadline;
 import java.time.Duration;
 import java.util.Optional;
@@ -8,20 +7,20 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the brokers the same now and then, and never waits for the answer. */
-final class RepeatedQuestion<T> {
-    static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+/** Asks the brokers the same now and then, and never waits for the answer. For one thread. */
+public final class RepeatedQuestion<T> {
+    public static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
     private final Function<Deadline, Answer<T>> question;
     private @Nullable Answer<T> pending;
     private OptionalLong lastAsked = OptionalLong.empty();
 
-    RepeatedQuestion(Function<Deadline, Answer<T>> question) {
+    public RepeatedQuestion(Function<Deadline, Answer<T>> question) {
         this.question = question;
     }
 
     /** {@return an answer that has arrived since the last call} Asks again if the last question is this old. */
-    Optional<Answer<T>> poll(Duration interval) {
+    public Optional<Answer<T>> poll(Duration interval) {
         Answer<T> asked = pending;
         long now = System.nanoTime();
         if (asked != null && asked.future().isDone()) {
@@ -36,7 +35,7 @@ final class RepeatedQuestion<T> {
     }
 
     /** Drops an open question, and begins the interval again. */
-    void restart() {
+    public void restart() {
         pending = null;
         lastAsked = OptionalLong.of(System.nanoTime());
     }

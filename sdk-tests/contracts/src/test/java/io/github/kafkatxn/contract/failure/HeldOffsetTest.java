@@ -1,0 +1,118 @@
+package io.github.kafkatxn.contract.failure;
+
+import static io.github.kafkatxn.contract.support.Calls.groupMetadata;
+import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.contract.support.OnCluster;
+import io.github.kafkatxn.contract.support.ProcessorFixture;
+import io.github.kafkatxn.loop.TransactionalLoop;
+import io.github.kafkatxn.metrics.TransactionMetrics;
+import io.github.kafkatxn.processor.PartitionStatus;
+import io.github.kafkatxn.processor.WaitReason;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A partition without a position is a wait only if an open transaction holds its offset. */
+@Tag("exhaustive")
+@OnCluster(REFERENCE)
+class HeldOffsetTest extends ProcessorFixture {
+    @ParameterizedTest
+    @EnumSource
+    void aProcessorShowsTheWait(Protocol protocol) {
+        Topics topics = withCommittedStart(topics(3));
+        var registry = new SimpleMeterRegistry();
+        try (var metrics = TransactionMetrics.create(registry);
+                var peer = holdingPartitionZero(topics)) {
+            var processor = start(withLongTimeouts(settings(topics, protocol))
+                    .listener(metrics)
+                    .on(topics.input(), topics.copy()));
+
+            assertWaitsUntilTheAbort(topics, peer, registry, processor::status);
+            assertCopied(topics);
+        }
+    }
+
+    @Test
+    void aLoopShowsTheWait() {
+        Topics topics = withCommittedStart(topics(3));
+        var registry = new SimpleMeterRegistry();
+        try (var metrics = TransactionMetrics.create(registry);
+                var peer = holdingPartitionZero(topics);
+                var loop = TransactionalLoop.builder(ProducerSettings.builder()
+                                .properties(target().clientConfig())
+                                .transactionalId(topics.group())
+                                .listener(metrics)
+                                .build())
+                        .on(topics.input(), topics.copy())
+                        .consume(topics.group())) {
+
+            assertWaitsUntilTheAbort(topics, peer, registry, () -> {
+                loop.transact(Duration.ofMillis(50));
+                return loop.status();
+            });
+        }
+    }
+
+    /** The processor learns these positions after 10 s, and has asked the coordinator before. */
+    @Test
+    void aQuietPartitionWithoutAPositionIsNoWait() {
+        Topics topics = withCommittedStart(topics(2));
+        var processor = start(withDefaults(topics).on(topics.input(), topics.copy()));
+        whileRunning(processor, () -> processor.status().size() == 2);
+
+        eventually("the positions").until(() -> {
+            List<PartitionStatus> status = processor.status();
+            assertThat(status).allMatch(partition -> partition.waiting() == null);
+            return status.stream().allMatch(partition -> partition.position() == 0);
+        });
+    }
+
+    private void assertWaitsUntilTheAbort(
+            Topics topics,
+            KafkaProducer<?, ?> peer,
+            SimpleMeterRegistry registry,
+            Supplier<List<PartitionStatus>> status) {
+        Supplier<List<PartitionStatus>> held = () -> status.get().stream()
+                .filter(each -> each.waiting() != null && each.waiting().reason() == WaitReason.OPEN_TRANSACTION)
+                .toList();
+
+        assertThat(eventually("the wait").pollInSameThread().until(held::get, waits -> !waits.isEmpty()))
+                .singleElement()
+                .satisfies(partition -> {
+                    assertThat(partition.partition()).isEqualTo(topics.partition(0));
+                    assertThat(partition.waiting().failure()).contains("the group's offset");
+                });
+        eventually("the gauge of the alert")
+                .until(() -> registry.get("kafka.txn.stuck.age").gauge().value() > 0);
+
+        peer.abortTransaction();
+        eventually("the end of the wait").pollInSameThread().until(held::get, List::isEmpty);
+    }
+
+    private KafkaProducer<String, String> holdingPartitionZero(Topics topics) {
+        feedAll(topics, 3);
+        Map<String, Object> config = new HashMap<>(target().adminConfig());
+        config.put("transactional.id", unique("peer"));
+        config.put("transaction.timeout.ms", 600_000);
+        var peer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
+        peer.initTransactions();
+        peer.beginTransaction();
+        peer.sendOffsetsToTransaction(
+                Map.of(topics.partition(0), new OffsetAndMetadata(1)), groupMetadata(topics.group(), -1, ""));
+        return peer;
+    }
+}
