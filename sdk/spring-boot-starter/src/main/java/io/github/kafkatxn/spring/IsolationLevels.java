@@ -34,8 +34,10 @@ final class IsolationLevels {
                             + " calls it. The whole record gets this level, so reads after a lock can be stale in its other"
                             + " methods. Before the repeat, an exception passes through the caller, and a circuit breaker"
                             + " counts it as a failure. Put the body of the transform, with any circuit breaker, into one"
-                            + " @Transactional method with the level that the record needs. If this method is that one"
-                            + " already, change nothing",
+                            + " @Transactional method with the level that the record needs. That method must belong to"
+                            + " another bean than its caller, and declare the isolation, because the levels of inner"
+                            + " methods are then ignored. If this method already contains the whole transform, ignore"
+                            + " this warning",
                     method.getDeclaringClass().getName(),
                     method.getName(),
                     name(level));

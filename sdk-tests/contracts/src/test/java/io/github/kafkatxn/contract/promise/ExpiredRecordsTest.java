@@ -4,6 +4,7 @@ import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
 import java.net.SocketTimeoutException;
@@ -39,9 +40,16 @@ class ExpiredRecordsTest extends PromiseFixture {
                 }));
         whileRunning(loop, () -> failed.size() == 2);
 
-        deleteBefore(topics, 0, 6);
-        deleteBefore(topics, 1, 1);
-        whileRunning(loop, () -> !events.skips().isEmpty());
+        try (CapturedLog log = new CapturedLog()) {
+            deleteBefore(topics, 0, 6);
+            deleteBefore(topics, 1, 1);
+            whileRunning(loop, () -> !events.skips().isEmpty());
+
+            assertThat(log.lines("restart this instance"))
+                    .singleElement()
+                    .asString()
+                    .contains("[" + topics.partition(0) + " before offset 6]");
+        }
         isDown.set(false);
 
         topics.fed().remove("1:0000");
