@@ -308,15 +308,29 @@ class PositionsTest {
     void slowFailuresLeaveHalfOfTheTimeToHealthyPartitions(long attemptMillis, long fetchMillis) {
         failTogether(8);
 
-        var attempts = failEachTurn(240, fetchMillis, attemptMillis);
+        List<TopicPartition> attempts = new ArrayList<>();
+        for (int offset = 0; offset < 12; offset++) {
+            commitHealthyRecord(offset);
+            attempts.addAll(failEachTurn(20, fetchMillis, attemptMillis));
+        }
 
-        assertThat(attempts.size() * attemptMillis).isBetween(60_000L, 130_000L);
+        assertThat(attempts.size() * attemptMillis).isBetween(60_000L, 150_000L);
+    }
+
+    @Test
+    void withoutHealthyTrafficEachOf24SlowPartitionsHasATurnWithin30Seconds() {
+        var all = failTogether(24);
+        commitHealthyRecord(0);
+        failEachTurn(40, 0, 1000);
+
+        assertThat(failEachTurn(30, 0, 1000)).containsAll(all);
     }
 
     @Test
     void aTurnFollowsFiveSecondsAfterACallThatHasTimedOutAfterTwenty() {
         failTogether(1);
         now += MINUTE;
+        commitHealthyRecord(0);
         assertThat(isRead(A)).isTrue();
         now += 20_000 * MILLI;
         positions.suspectNext(A, TIMEOUT, now);
@@ -342,6 +356,7 @@ class PositionsTest {
         now += 20_000 * MILLI;
         positions.suspectNext(A, TIMEOUT, now);
         isRead(A);
+        commitHealthyRecord(0);
 
         now += 10 * MILLI;
 
@@ -353,6 +368,7 @@ class PositionsTest {
         failTogether(2);
         now += MINUTE;
         assertThat(List.of(isRead(A), isRead(B))).containsExactly(true, false);
+        commitHealthyRecord(0);
         poll(A, 0, 1);
 
         now += 20_000 * MILLI;
@@ -372,6 +388,20 @@ class PositionsTest {
 
         now += MINUTE;
         assertThat(commitAll()).containsExactly("0@0", "0@1 0@2 0@3");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, by_duration:PT10S, earliest", "3, by_duration:PT10S, by_duration:PT10S", "10, none, none"})
+    void aDurationDoesNotSkipWhatHasArrivedInTheOutage(long logStart, String configured, String applied) {
+        begin();
+        poll(A, 0, 4);
+        failFirst(TIMEOUT);
+        positions.logStartsAt(A, logStart);
+        now += MINUTE;
+        commitAll();
+
+        assertThat(positions.resetPolicy(A, 4, new OffsetReset(configured)).policy)
+                .isEqualTo(applied);
     }
 
     @Test
@@ -502,6 +532,21 @@ class PositionsTest {
         return all;
     }
 
+    private void commitHealthyRecord(int offset) {
+        var healthy = new TopicPartition("in", 1000);
+        if (offset == 0) {
+            consumer.assign(Stream.concat(consumer.assignment().stream(), Stream.of(healthy))
+                    .toList());
+            positions.assigned(consumer, List.of(healthy), topic -> false, now);
+            begin();
+        }
+        isRead(healthy);
+        now += MILLI;
+        poll(healthy, offset, offset + 1);
+        assertThat(take()).isEqualTo("1000@" + offset);
+        positions.committed(positions.offsets(), now);
+    }
+
     /** Makes one attempt after each poll, as a loop does. The record arrives some time after its turn has begun. */
     private List<TopicPartition> failEachTurn(int seconds, long fetchMillis, long attemptMillis) {
         List<TopicPartition> attempts = new ArrayList<>();
@@ -509,7 +554,7 @@ class PositionsTest {
         long end = now + seconds * 1_000L * MILLI;
         while (now < end) {
             positions.prepare(consumer, false, now);
-            for (var position : positions.where(each -> !each.isPaused())) {
+            for (var position : positions.where(each -> !each.isPaused() && each.suspicion() != null)) {
                 arrivals.putIfAbsent(position.partition, now + fetchMillis * MILLI);
             }
             var arrived = arrivals.keySet().stream()
