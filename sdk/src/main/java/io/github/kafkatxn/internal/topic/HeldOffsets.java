@@ -16,8 +16,8 @@ import org.apache.kafka.common.TopicPartition;
 public final class HeldOffsets {
     /** The cause in the status of such a partition. */
     public static final String CAUSE = "An open transaction contains the group's offset of this partition, so the"
-            + " partition cannot start until that transaction ends or times out. kafka-transactions.sh list shows the"
-            + " open transactions";
+            + " partition cannot start until that transaction ends or times out. To find that transaction, see"
+            + " OPEN_TRANSACTION in the guide troubleshooting.md";
 
     private final Map<TopicPartition, Long> since = new ConcurrentHashMap<>();
 

@@ -344,7 +344,7 @@ abstract class ProcessorLogContract extends ProcessorFixture {
                             (record, outputs) -> outputs.send(topics.output(), record.key(), record.value())));
 
             eventually("the warning")
-                    .until(() -> !log.lines("cannot read [" + topics.partition(0) + "] yet")
+                    .until(() -> !log.lines("cannot read [" + topics.partition(0) + "] yet, because of")
                             .isEmpty());
             old.commitTransaction();
             awaitLagZero(topics);

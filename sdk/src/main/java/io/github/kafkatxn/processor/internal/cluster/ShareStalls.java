@@ -161,11 +161,12 @@ public final class ShareStalls {
     private static String describe(TopicPartition partition, Range aborted, int window) {
         return "The share group receives no further jobs of " + partition + ", because the offsets " + aborted.from()
                 + " to " + (aborted.to() - 1) + " have only aborted records, and these fill the window of the broker ("
-                + ShareGroupConfig.WINDOW + "=" + window + "). First set that property of the group above "
-                + aborted.length() + " with kafka-configs.sh; by default, brokers allow up to 4000."
-                + " If that is not possible, and only if the status of no instance has a job of this partition, stop"
-                + " all instances, and run kafka-share-groups.sh --reset-offsets --to-offset " + aborted.to()
-                + " for this partition. That move loses each unfinished job before this offset"
+                + ShareGroupConfig.WINDOW + "=" + window + "). First raise that property of the group with"
+                + " kafka-configs.sh, as far as the brokers allow (4000 by default). It must exceed the records that one"
+                + " transaction has aborted in this partition. If the group still stands, and only if the status of no"
+                + " instance has a job of this partition, stop all instances, and run kafka-share-groups.sh with --topic "
+                + partition.topic() + ":" + partition.partition() + " --reset-offsets --to-offset " + aborted.to()
+                + " --execute. That move loses each unfinished job before this offset"
                 + " (see the guide share-groups.md)";
     }
 }

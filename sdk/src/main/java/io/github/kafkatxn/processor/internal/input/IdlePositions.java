@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.internal.topic.HeldOffsets;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
@@ -28,10 +29,12 @@ final class IdlePositions {
 
     private final LaneContext lane;
     private final SharedCore.ForInput shared;
+    private final HeldOffsets held;
 
-    IdlePositions(LaneContext lane, SharedCore.ForInput shared) {
+    IdlePositions(LaneContext lane, SharedCore.ForInput shared, HeldOffsets held) {
         this.lane = lane;
         this.shared = shared;
+        this.held = held;
     }
 
     /** Gives the consumer time to fetch the positions of its new partitions. */
@@ -58,7 +61,12 @@ final class IdlePositions {
                 LOG.debug("{}: the next poll will report a lost partition", lane, e);
             }
         }
-        if (!missing.isEmpty()) {
+        List<PartitionQueue> causes = missing.stream()
+                .filter(queue -> held.since(queue.partition).isPresent())
+                .toList();
+        if (!causes.isEmpty()) {
+            LOG.warn("{}: cannot read {} yet, because of {}. {}", lane, missing, causes, HeldOffsets.CAUSE);
+        } else if (!missing.isEmpty()) {
             LOG.warn(
                     "{}: cannot read {} yet. Either these partitions have no leader, or an earlier member of the group"
                             + " has left a transaction open. The broker aborts such a transaction after the"
