@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.preflight;
 
+import io.github.kafkatxn.internal.topic.DeletedOffsets;
 import io.github.kafkatxn.internal.wire.Deadline;
 import java.time.Duration;
 import java.util.Comparator;
@@ -23,9 +24,6 @@ final class DeletedJobsCheck {
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(5);
     private static final int PARTITIONS_IN_WARNING = 10;
 
-    /** A group can stop between its last job and the commit marker of that job's sender. */
-    private static final int LAST_MARKER = 1;
-
     private DeletedJobsCheck() {}
 
     static void run(CheckRun run) {
@@ -41,24 +39,23 @@ final class DeletedJobsCheck {
                 .value()
                 .orElse(Map.of())
                 .forEach((partition, stored) -> stored.flatMap(SharePartitionOffsetInfo::lag)
-                        .filter(lag ->
-                                lag > LAST_MARKER && run.needs.group().inputs().contains(partition.topic()))
+                        .filter(lag -> lag > 0 && run.needs.group().inputs().contains(partition.topic()))
                         .ifPresent(lag -> lags.put(partition, lag)));
-        // The ends come after the lags, so that a new record cannot look like a deleted one.
         var topics = run.admin.topics();
         var starts = topics.offsets(lags.keySet(), OffsetSpec.earliest(), IsolationLevel.READ_UNCOMMITTED, deadline);
         var ends = topics.offsets(lags.keySet(), OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED, deadline);
         Map<TopicPartition, Long> deleted = new HashMap<>();
         lags.forEach((partition, lag) -> starts.of(partition)
                 .value()
-                .flatMap(start -> ends.of(partition).value().map(end -> lag - (end - start)))
-                .filter(offsets -> offsets > LAST_MARKER)
+                .flatMap(start -> ends.of(partition).value().map(end -> DeletedOffsets.ofShareGroup(lag, start, end)))
+                .filter(offsets -> offsets > 0)
                 .ifPresent(offsets -> deleted.put(partition, offsets)));
         if (!deleted.isEmpty()) {
-            run.findings.addWarning("Retention or an operator has deleted records that the share group " + group
-                    + " has not finished: at least " + describe(deleted)
-                    + ". Markers and aborted records have offsets too. The group skips the deleted jobs, so send them"
-                    + " again from their source, and keep the retention longer than the longest stop of the group");
+            run.findings.addWarning(
+                    "Retention or an operator has deleted records that the share group " + group
+                            + " has not finished: at least " + describe(deleted)
+                            + ". These may have been jobs, which the group skips, or only markers and aborted records. Compare the"
+                            + " results with the source before you send a job again, and keep the retention longer than the longest stop of the group");
         }
     }
 
