@@ -2,6 +2,7 @@ package io.github.kafkatxn.cli;
 
 import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.admin.OpenTransaction;
+import io.github.kafkatxn.internal.topic.DeletedOffsets;
 import io.github.kafkatxn.internal.topic.GroupTopics;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,6 +40,7 @@ final class GroupStatus {
      * @param committed null if the group has no offset
      * @param end null if the partition is unavailable, and so is the lag
      * @param lag the offsets from the first record to the end, so markers and aborted records alone are no lag
+     * @param deleted the offsets that the brokers have deleted before the group has committed them
      * @param first null if there is none, and for a share group
      * @param blockedBy the open transaction that hides all further records from the group
      */
@@ -47,6 +49,7 @@ final class GroupStatus {
             @Nullable Long committed,
             @Nullable Long end,
             @Nullable Long lag,
+            long deleted,
             @Nullable FirstRecord first,
             @Nullable OpenTransaction blockedBy) {}
 
@@ -86,6 +89,8 @@ final class GroupStatus {
         Map<TopicPartition, Long> stable = offsets(all, OffsetSpec.latest(), IsolationLevel.READ_COMMITTED);
         Map<TopicPartition, Long> ends = offsets(all, OffsetSpec.latest(), IsolationLevel.READ_UNCOMMITTED);
         from.keySet().removeAll(unavailable);
+        Map<TopicPartition, Long> deleted = new HashMap<>();
+        from.forEach((partition, start) -> deleted.put(partition, deleted(partition, start, at(ends, partition))));
         from.replaceAll((partition, start) -> Math.max(start, committed.getOrDefault(partition, 0L)));
         if (!group.share()) {
             read(from, stable, this::visit);
@@ -113,8 +118,15 @@ final class GroupStatus {
                 committed.get(partition),
                 ends.get(partition),
                 lags.get(partition),
+                deleted.getOrDefault(partition, 0L),
                 firstRecords.get(partition),
                 transactions.get(partition))));
+    }
+
+    private long deleted(TopicPartition partition, long logStart, long end) {
+        return group.share()
+                ? DeletedOffsets.ofShareGroup(shareLags.getOrDefault(partition, 0L), logStart, end)
+                : Math.max(0, logStart - committed.getOrDefault(partition, logStart));
     }
 
     private long lag(TopicPartition partition, long from, long stable, long end) {

@@ -71,12 +71,29 @@ final class StatusCommand extends GroupCommand {
                 .distinct()
                 .filter(topic -> !status.group.current().contains(topic))
                 .forEach(topic -> terminal.note("hint: No member of the group " + group + " reads the topic " + topic));
+        status.partitions.forEach(each -> noteInvalidOffset(each, terminal));
         if (!status.unavailable.isEmpty()) {
             terminal.error("The status is incomplete. These partitions have no leader, or it does not answer: "
                     + GroupStatus.names(status.unavailable) + ". Check the brokers, and repeat the command");
             return Exit.REPEAT;
         }
         return Exit.OK;
+    }
+
+    /** The lag of such a partition can be 0, although the group has missed records. */
+    private static void noteInvalidOffset(Partition each, Terminal terminal) {
+        Long committed = each.committed();
+        Long end = each.end();
+        if (each.deleted() > 0) {
+            terminal.note("hint: Retention or an operator has deleted " + Formats.count(each.deleted(), "offset")
+                    + " of "
+                    + each.partition() + " that the group has not committed. The lag omits them. Markers and aborted"
+                    + " records have offsets too");
+        } else if (committed != null && end != null && committed > end) {
+            terminal.note("hint: The offset " + committed + " of " + each.partition() + " is after the end " + end
+                    + ", so the lag says nothing, and the group can skip records. Check for a reset of the offsets, a"
+                    + " recreated topic or an unclean leader election");
+        }
     }
 
     private void printPartitions(GroupStatus status, Terminal terminal, Instant now) {

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -70,6 +72,29 @@ class StatusCommandTest {
                     .contains("\"offset\":null,\"end\":4,\"lag\":2,\"firstRecord\":{\"offset\":2,\"key\":\"alice\"")
                     .contains("\"transactionalId\":\"shop\"");
         }
+    }
+
+    @Test
+    void aHintNamesDeletedRecordsAndAnOffsetAfterTheEndButNotAFinishedPartition() {
+        Map<TopicPartition, RecordsToDelete> cuts = new HashMap<>();
+        for (String topic : List.of("orders", "retries")) {
+            cluster.write(Stream.generate(() -> new ProducerRecord<byte[], byte[]>(topic, 0, null, null))
+                    .limit(5));
+            cuts.put(new TopicPartition(topic, 0), RecordsToDelete.beforeOffset(5));
+        }
+        cluster.commit("orders", 0, 2);
+        cluster.commit("orders", 1, 9);
+        cluster.commit("retries", 0, 5);
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.kafka.bootstrapServers()))) {
+            Letters.get(admin.deleteRecords(cuts).all());
+        }
+
+        Run run = Run.of("status" + cluster.group);
+
+        assertThat(run.code()).isZero();
+        assertThat(run.err())
+                .contains("deleted 3 offsets of orders-0", "The offset 9 of orders-1 is after the end 0")
+                .doesNotContain("retries-0");
     }
 
     @Test
