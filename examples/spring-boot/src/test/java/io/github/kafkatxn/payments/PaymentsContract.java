@@ -111,10 +111,19 @@ abstract class PaymentsContract {
         // Without the pause, the order would become a new dead letter.
         assertThat(control("pause").body()).contains("PAUSED");
         try {
+            for (String type : List.of("application/x-www-form-urlencoded", "text/plain;a=application/json")) {
+                assertThat(emptyPost("/actuator/deadletters", "Origin", "null", "Content-Type", type))
+                        .isBetween(400, 499);
+            }
+            assertThat(emptyPost("/actuator/deadletters", "Origin", "http://other.invalid"))
+                    .isEqualTo(403);
             assertThat(post(management("/actuator/deadletters"), "{}").body())
                     .matches(
                             "\\[\\{\"partition\":\\d,\"offset\":\\d+,\"key\":\"large\",\"value\":\".*bob.*\",\"reason\":\"cents=100001 [^\"]*\"}]");
             assertThat(post(management("/actuator/deadletters"), "{}").body()).isEqualTo("[]");
+            assertThat(emptyPost("/actuator/deadletters", "User-Agent", "curl")).isEqualTo(200);
+            assertThat(emptyPost("/actuator/deadletters", "Origin", "null", "Content-Type", "application/json"))
+                    .isEqualTo(200);
         } finally {
             assertThat(control("resume").body()).contains("RUNNING");
         }
@@ -359,6 +368,14 @@ abstract class PaymentsContract {
                 .POST(HttpRequest.BodyPublishers.ofString(json))
                 .build();
         return HTTP.send(request, HttpResponse.BodyHandlers.ofString());
+    }
+
+    private int emptyPost(String path, String... headers) throws Exception {
+        HttpRequest request = HttpRequest.newBuilder(management(path))
+                .headers(headers)
+                .POST(HttpRequest.BodyPublishers.noBody())
+                .build();
+        return HTTP.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
     }
 
     private URI management(String path) {

@@ -254,6 +254,6 @@ public final class KafkaTxnAutoConfiguration {
     @ConditionalOnClass(
             value = ConditionalOnAvailableEndpoint.class,
             name = "org.springframework.web.servlet.DispatcherServlet")
-    @Import(UnreadableRequests.class)
+    @Import({UnreadableRequests.class, CrossSiteRequests.class})
     static class WebMvcEndpointConfiguration {}
 }
