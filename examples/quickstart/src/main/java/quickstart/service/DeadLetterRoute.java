@@ -9,9 +9,13 @@ import com.sun.net.httpserver.HttpHandler;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import java.io.IOException;
 import java.security.MessageDigest;
+import java.util.Properties;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigException;
 
 /**
  * {@code POST /dead-letter/orders-0/1207} turns the record that blocks this partition into a dead letter. The route is
@@ -31,7 +35,25 @@ final class DeadLetterRoute implements HttpHandler {
 
     DeadLetterRoute(ExactlyOnceProcessor processor, String token) {
         this.processor = processor;
-        this.token = token.strip().getBytes(UTF_8);
+        this.token = token.getBytes(UTF_8);
+    }
+
+    /** {@return the token of the file} It resolves a variable such as ${env:TOKEN}, as Kafka's clients do. */
+    static String token(Properties file) {
+        String written = file.getProperty(TOKEN, "").strip();
+        if (written.isEmpty()) {
+            return "";
+        }
+        Object resolved =
+                new AbstractConfig(new ConfigDef(), file, false).originals().get(TOKEN);
+        String token = String.valueOf(resolved).strip();
+        if (token.contains("${") || token.matches("[\"'\\s]*")) {
+            // Anybody could guess it. The message omits the value, which may be part of a secret.
+            throw new ConfigException(
+                    TOKEN + " is an unresolved placeholder, or has only quotes. Check config.providers"
+                            + " and the variable. To turn the route off, write nothing after the =");
+        }
+        return token;
     }
 
     @Override

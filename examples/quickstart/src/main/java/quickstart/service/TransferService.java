@@ -44,6 +44,7 @@ public final class TransferService implements AutoCloseable {
 
     TransferService(Properties file, @Nullable String instance, RecordTransform<String, Order> transform)
             throws IOException {
+        String token = DeadLetterRoute.token(file);
         var properties = new Properties();
         properties.putAll(file);
         properties.remove(DeadLetterRoute.TOKEN); // Kafka clients and their plug-ins must not see it.
@@ -63,8 +64,7 @@ public final class TransferService implements AutoCloseable {
         // Logs all missing topics, missing ACLs and unsafe settings. The processor stops if an error lasts.
         processor.preflight(Duration.ofSeconds(10), List.of(Transfers.DEBITS.name(), Transfers.CREDITS.name()));
         monitoring = new Monitoring(properties, processor::status, registry::scrape);
-        monitoring.add(
-                DeadLetterRoute.PATH, new DeadLetterRoute(processor, file.getProperty(DeadLetterRoute.TOKEN, "")));
+        monitoring.add(DeadLetterRoute.PATH, new DeadLetterRoute(processor, token));
     }
 
     @Override

@@ -3,6 +3,7 @@ package quickstart.service;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static quickstart.service.Services.keys;
 
@@ -12,14 +13,20 @@ import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.Outputs;
 import io.github.kafkatxn.processor.WaitReason;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.config.ConfigException;
+import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.common.metrics.JmxReporter;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 @WithKafka
 class DeadLetterRouteTest {
@@ -89,6 +96,38 @@ class DeadLetterRouteTest {
                 assertRefused("404 This route is off", call(service, "POST", STUCK, "Bearer "));
             }
         }
+    }
+
+    @Test
+    void aPlaceholderStandsForItsSecret(ReferenceCluster kafka, @TempDir Path folder) throws Exception {
+        kafka.createTopics("orders", "debits", "credits");
+        Path secrets = Files.writeString(folder.resolve("secrets"), "token=" + TOKEN);
+        String placeholder = "${file:" + secrets + ":token}";
+        var properties = withFileProvider(Services.properties(kafka), placeholder);
+
+        try (var service = new TransferService(properties, null, Transfers::book)) {
+            assertRefused("401 Send the value", call(service, "POST", "/dead-letter", "Bearer " + placeholder));
+            assertRefused("400 Name the partition", call(service, "POST", "/dead-letter", LOGIN));
+        }
+    }
+
+    @Test
+    void aTokenThatAnybodyCanGuessPreventsTheStart(ReferenceCluster kafka) throws Exception {
+        for (String token : List.of("${env:TOKEN}", "${TOKEN}", "\"\"", "''")) {
+            var properties = withFileProvider(Services.properties(kafka), token);
+
+            var refusal =
+                    assertThrows(ConfigException.class, () -> new TransferService(properties, null, Transfers::book));
+
+            assertTrue(refusal.getMessage().startsWith("monitoring.token"), refusal.getMessage());
+        }
+    }
+
+    private static Properties withFileProvider(Properties properties, String token) {
+        properties.setProperty("config.providers", "file");
+        properties.setProperty("config.providers.file.class", FileConfigProvider.class.getName());
+        properties.setProperty("monitoring.token", token);
+        return properties;
     }
 
     private static void bookUnlessStuck(ConsumerRecord<String, Transfers.Order> order, Outputs outputs) {
