@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * The records that a call could not read or send. The call has left them as they were, and has continued.
  *
  * @param count the number of these records
- * @param first at most 100 of them
+ * @param first at most 100 of them: the first ones of each kind of problem, in the order of the call
  */
 public record LetterProblems(long count, List<Problem> first) {
 

@@ -5,6 +5,7 @@ import io.github.kafkatxn.deadletter.DeadLettersException.Kind;
 import io.github.kafkatxn.deadletter.Letter;
 import io.github.kafkatxn.deadletter.LetterFilter;
 import io.github.kafkatxn.deadletter.LetterProblems;
+import io.github.kafkatxn.deadletter.internal.ProblemList.Reason;
 import io.github.kafkatxn.result.TxnError;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -142,7 +143,7 @@ public final class LetterChanges implements AutoCloseable {
         LetterSettings ofGroup = isFormer ? settings.ofFormerGroup(group) : settings;
         StateTopic topic = new StateTopic(ofGroup, clients, letters, isFormer ? new ProblemList(settings) : problems);
         if (dryRun) {
-            topic.load(false);
+            topic.loadForDryRun();
             return writers.computeIfAbsent(group, name -> new Writer(topic, null));
         }
         LetterTransactions transactions = new LetterTransactions(ofGroup.producer(letters.id()), topic);
@@ -182,13 +183,14 @@ public final class LetterChanges implements AutoCloseable {
                                 writer(group).state().mayHaveExpiredOffset(letter.partition(), letter.timestamp()))) {
             problems.ofLetter(
                     id,
+                    Reason.MAYBE_REPLAYED,
                     "an earlier program may have replayed the letter, and its committed offset may have expired."
                             + " Check the letter, and replay or discard it by its id");
             return;
         }
         int count = partitions(target == null ? origin.topic() : target);
         if (count == 0) {
-            problems.ofLetter(id, "the input topic " + origin.topic() + " does not exist");
+            problems.ofLetter(id, Reason.NO_TARGET, "the input topic " + origin.topic() + " does not exist");
             return;
         }
         Headers original = LetterHeaders.original(letter.headers(), origin.group());
@@ -268,7 +270,9 @@ public final class LetterChanges implements AutoCloseable {
             }
         } else if (error.recordLevel() && !copies.isEmpty()) {
             problems.ofLetter(
-                    ids.get(0), "the letter cannot be sent to " + copies.get(0).topic() + ": " + error.cause());
+                    ids.get(0),
+                    Reason.NOT_SENT,
+                    "the letter cannot be sent to " + copies.get(0).topic() + ": " + error.cause());
         } else {
             throw LetterFailures.ofTransaction(error, 0);
         }

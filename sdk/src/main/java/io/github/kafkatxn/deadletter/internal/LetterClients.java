@@ -128,12 +128,16 @@ final class LetterClients implements AutoCloseable {
 
     /** {@return an offset of the first partitions of a topic} The latest offset is after open transactions. */
     Map<Integer, Long> offsets(String topic, int partitions, OffsetSpec spec) {
+        return offsets(topic, partitions, spec, IsolationLevel.READ_UNCOMMITTED);
+    }
+
+    Map<Integer, Long> offsets(String topic, int partitions, OffsetSpec spec, IsolationLevel isolation) {
         List<TopicPartition> asked = partitions(topic, partitions);
         Map<Integer, Long> offsets = new HashMap<>();
         await(
                         "list the offsets of the topic " + topic,
                         deadline -> admin.topics()
-                                .offsets(asked, spec, IsolationLevel.READ_UNCOMMITTED, deadline)
+                                .offsets(asked, spec, isolation, deadline)
                                 .all())
                 .forEach((partition, offset) -> offsets.put(partition.partition(), offset));
         return offsets;

@@ -31,7 +31,12 @@ public final class LetterHeaders {
     /** The header of a dead letter whose record was in an input topic, but was no input. */
     public static final String FOREIGN = "foreign";
 
-    private static final Set<String> REASON = Set.of(DEAD_LETTER + "exception", DEAD_LETTER + "message");
+    /** The header of a dead letter whose processor does not have the default state topic. */
+    public static final String STATE_TOPIC = "state-topic";
+
+    /** A letter can be replayed without these. */
+    private static final Set<String> REASON =
+            Set.of(DEAD_LETTER + "exception", DEAD_LETTER + "message", DEAD_LETTER + STATE_TOPIC);
 
     private static final String OWN_FAILURE = "own-failure";
 
@@ -129,7 +134,7 @@ public final class LetterHeaders {
         return new Fields(isDeadLetter(headers) ? DEAD_LETTER : RETRY, headers).text("topic");
     }
 
-    /** {@return the headers of a dead letter, without {@code exception} and {@code message} of its last set} */
+    /** {@return the headers of a dead letter, without the reason and the state topic of its last set} */
     public static List<Header> withoutReason(Headers letter) {
         List<Header> kept = new ArrayList<>(List.of(letter.toArray()));
         kept.subList(Math.max(0, lastSet(kept, DEAD_LETTER)), kept.size())

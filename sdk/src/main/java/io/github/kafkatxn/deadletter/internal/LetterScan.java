@@ -4,6 +4,7 @@ import io.github.kafkatxn.deadletter.DeadLettersException.Kind;
 import io.github.kafkatxn.deadletter.Letter;
 import io.github.kafkatxn.deadletter.LetterFilter;
 import io.github.kafkatxn.deadletter.internal.LetterState.Status;
+import io.github.kafkatxn.deadletter.internal.ProblemList.Reason;
 import io.github.kafkatxn.internal.record.RecordSize;
 import java.time.Instant;
 import java.util.HashMap;
@@ -156,15 +157,20 @@ final class LetterScan {
             }
         }
 
+        Reason reason;
         String problem;
         if (status == Status.UNKNOWN) {
+            reason = Reason.DAMAGED_STATE;
             problem = "the letter may have been replayed: its entry in the state topic " + settings.stateTopic()
                     + " is damaged. See \"kafka-txn letters accept-lost-state --help\"";
         } else if (origin == null || letter == null) {
+            reason = Reason.UNREADABLE;
             problem = String.valueOf(parsed.problem());
         } else if (LetterHeaders.deadLetterField(record.headers(), LetterHeaders.FOREIGN) != null) {
+            reason = Reason.MISPLACED;
             problem = "the record in " + origin.topic() + " was no input. The message of the letter names the cause";
         } else if (settings.knowsInputs() && !settings.isInput(origin.topic())) {
+            reason = Reason.OTHER_TOPIC;
             problem = origin.topic().equals(settings.retryTopic())
                             || origin.topic().equals(settings.replayTopic())
                     ? "the record in " + origin.topic()
@@ -174,7 +180,7 @@ final class LetterScan {
             return reader.letter(id, letter, origin);
         }
         if (status == Status.UNKNOWN || !reader.invalid(id, group)) {
-            problems.ofLetter(id, problem);
+            problems.ofLetter(id, reason, problem);
         }
         return true;
     }

@@ -18,13 +18,18 @@ import io.github.kafkatxn.contract.support.ReferenceClusterTarget;
 import io.github.kafkatxn.deadletter.DeadLetters;
 import io.github.kafkatxn.deadletter.DeadLettersException;
 import io.github.kafkatxn.deadletter.DeadLettersException.Kind;
+import io.github.kafkatxn.deadletter.LetterProblems;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
@@ -192,6 +197,41 @@ class DeadLettersFaultsTest extends KafkaFixture {
             letters.replay(all());
             assertThat(topics.retried()).isEqualTo(written);
         }
+    }
+
+    @Test
+    void aFirstReplayNeedsNoPermissionForTheDefaultStateTopic() {
+        try (var own = ReferenceClusterTarget.startWithAcls(2);
+                var probe = new ClusterProbe(own)) {
+            LetterTopics topics = new LetterTopics(own, probe, 1);
+            List<String> written = topics.fill(2);
+            allow(own, probe, ResourceType.TOPIC, topics.dead, AclOperation.READ);
+            allow(own, probe, ResourceType.TOPIC, topics.retry, AclOperation.WRITE);
+            allow(own, probe, ResourceType.TOPIC, "own-state", AclOperation.ALL);
+            allow(own, probe, ResourceType.TRANSACTIONAL_ID, topics.group + "/", AclOperation.WRITE);
+
+            topics.builder().stateTopic("own-state").build().replay(all());
+
+            assertThat(topics.retried()).isEqualTo(written);
+        }
+    }
+
+    @Test
+    void oldRecordsOfAnotherFrameworkDoNotHideALetterThatWasNotSent() {
+        LetterTopics topics = new LetterTopics(referenceTarget(), probe(), 1);
+        topics.write(Collections.nCopies(150, new ProducerRecord<>(topics.dead, "old")));
+        topics.write(List.of(topics.letter("key", "x".repeat(5_000))));
+        probe().configure(ConfigResource.Type.TOPIC, topics.retry, Map.of("max.message.bytes", "100"));
+        DeadLetters letters = topics.builder().build();
+        assertThat(letters.count(all()).problems().first()).as("one reason").hasSize(100);
+
+        LetterProblems problems = letters.replay(all()).problems();
+
+        assertThat(problems.count()).isEqualTo(151);
+        assertThat(problems.first()).hasSize(100).last().satisfies(problem -> {
+            assertThat(problem.offset()).isEqualTo(150);
+            assertThat(problem.reason()).contains("cannot be sent");
+        });
     }
 
     /** {@return whether the first call has sent that many requests} */
