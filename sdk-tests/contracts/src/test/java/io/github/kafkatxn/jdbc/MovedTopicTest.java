@@ -56,7 +56,13 @@ class MovedTopicTest {
         setOffset(shop.orders, 1, 0);
 
         String message = refusal(processor(reset));
-        assertThat(message).contains("another cluster", "under old.", "outputs from that time: 1.", "no cluster");
+        assertThat(message)
+                .contains(
+                        "another cluster",
+                        "under old.",
+                        "outputs from that time: 1.",
+                        "no cluster",
+                        "before the restore point");
         assertThat(refusal(processor(reset).lanes(2))).contains("another cluster");
 
         runStatements(message);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.internal.stored.RecordCodec;
+import io.github.kafkatxn.internal.stored.StoredOutputs;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -110,17 +111,99 @@ abstract class StatementsContract {
         store(new PartitionRows("shipping", "id-5", 1, "orders"), 5);
         store(new PartitionRows("billing", "id-4", 1, "orders"));
         store(new PartitionRows("billing", "id-6", 1, "orders"));
-        shop.execute(new TopicRows("shipping's", "id-4", "orders").acceptCommand(shop.database.tablePrefix));
+        accept(new TopicRows("shipping's", "id-4", "orders"));
         TopicRows moved = new TopicRows("billing", "id-4", "orders");
 
         assertThat(run(moved::formerIds)).isEqualTo(Map.of("id-1", 3L, "id-2", 6L));
         assertThat(run(new TopicRows("billing", "id-2", "orders")::formerIds)).isEmpty();
 
         List<String> expected = rows();
+        expected.replaceAll(row -> row.matches("billing id-[126] .*") ? row.replace("lock 0", "lock -1") : row);
         expected.add("billing id-4 -1: position -2, lock 0");
-        shop.execute(moved.acceptCommand(shop.database.tablePrefix));
+        accept(moved);
         assertThat(rows()).containsExactlyInAnyOrderElementsOf(expected);
         assertThat(run(moved::formerIds)).isEmpty();
+    }
+
+    @Test
+    void aTopicThatTheGroupHasLeftStopsItAlsoInAPartitionWithoutARow() throws Exception {
+        try (var sample = getClass().getResourceAsStream("/samples/moved-topic-1/positions.tsv")) {
+            for (String row : new String(sample.readAllBytes(), UTF_8).lines().toList()) {
+                shop.execute("INSERT INTO #positions VALUES ('%s', '%s', %s, '%s', %s, %s)"
+                        .formatted((Object[]) row.split("\t")));
+            }
+        }
+
+        assertThat(stop(sql -> new PartitionRows("bank", "old", 0, "transfers").lock(sql, LOCK)))
+                .contains("has moved away", "bootstrap.servers");
+        assertThat(stop(new PartitionRows("bank", "old", 1, "transfers")::insert))
+                .contains("has moved away");
+        store(new PartitionRows("bank", "new", 1, "transfers"), 5);
+        assertThat(run(new TopicRows("bank", "new", "transfers")::formerIds)).isEmpty();
+    }
+
+    @Test
+    void twoRegionsWithOneGroupIdStopOnlyOnceWhenOneOfThemMoves() throws SQLException {
+        PartitionRows east = new PartitionRows("bank's", "east", 0, "transfers");
+        PartitionRows west = new PartitionRows("bank's", "west", 0, "transfers");
+        store(east, 5);
+        store(west, 5);
+        accept(new TopicRows("bank's", "west-2", "transfers"));
+
+        shop.execute(stop(sql -> east.lock(sql, LOCK)).split("`", -1)[1]);
+
+        store(new PartitionRows("bank's", "east", 1, "transfers"), 5);
+        store(new PartitionRows("bank's", "west-2", 0, "transfers"), 5);
+        assertThat(run(sql -> east.lock(sql, LOCK)).getAsLong()).isEqualTo(5);
+        assertThat(stop(sql -> west.lock(sql, LOCK))).contains("has moved away");
+    }
+
+    @Test
+    void aMoveKeepsTheTraceOfAForbiddenCommit() throws SQLException {
+        store(OWN, 10);
+        shop.execute("UPDATE #positions SET lock_id = " + LOCK);
+
+        accept(new TopicRows(OWN.group(), "id-4", OWN.topic()));
+
+        assertThat(stop(sql -> OWN.lock(sql, LOCK))).contains("committed the database transaction itself");
+    }
+
+    @Test
+    void theOutputsOfATopicIdAreReadableOnlyAfterTheGroupHasLeftIt() throws Exception {
+        storeNeighbours();
+        PartitionRows old = new PartitionRows("billing", "id-0", 1, "orders");
+        store(old);
+        for (long offset : new long[] {9, 10}) {
+            var output = new ProducerRecord<byte[], byte[]>("payments", new byte[] {(byte) offset});
+            byte[] content = StoredOutputs.encode(List.of(new StoredOutputs(offset, false, List.of(output))));
+            run(sql -> old.lock(sql, LOCK).isPresent() && old.store(sql, LOCK, offset + 1, content));
+        }
+        assertThatThrownBy(() -> shop.database.outputsBeforeMove("billing", "id-0"))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("'id-0'");
+        accept(new TopicRows("billing", "id-4", "orders"));
+        List<String> before = rows();
+
+        assertThat(shop.database.outputsBeforeMove("billing", "id-0"))
+                .extracting(output -> output.topic() + output.value()[0])
+                .containsExactly("payments9", "payments10");
+
+        assertThat(rows()).containsExactlyInAnyOrderElementsOf(before);
+        assertThatThrownBy(() -> shop.database.outputsBeforeMove("billing", "id-4"))
+                .isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> shop.database.outputsBeforeMove("billing", "id-1"))
+                .hasMessageContaining("damaged");
+    }
+
+    private void accept(TopicRows topic) throws SQLException {
+        for (String statement : topic.acceptCommand(shop.database.tablePrefix).split(";", 0)) {
+            shop.execute(statement);
+        }
+    }
+
+    private String stop(Sql.SqlFunction<Sql, ?> statements) {
+        return catchThrowableOfType(ConfigException.class, () -> run(statements))
+                .getMessage();
     }
 
     @Test

@@ -13,9 +13,11 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import javax.sql.DataSource;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.ConfigException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -128,6 +130,28 @@ public final class Database {
             }
         }
         warnIfH2WritesLate();
+    }
+
+    /**
+     * Reads the outputs that a {@link JdbcTransform} had stored when its group moved to another cluster. No processor
+     * sends them any more. <b>Kafka may have some of them already,</b> so send only those that it lacks, as the guide
+     * failover.md shows. Changes nothing.
+     *
+     * <p>The list also has the retry records and dead letters of inputs that have failed. Do not send those: such an
+     * input has changed nothing, and the group reads it again in the new cluster.
+     *
+     * @param group the consumer group of the processor
+     * @param oldTopicId the id that an input, retry or replay topic had in the old cluster. The processor names it when
+     *     it notices the move
+     * @return the serialised records, for each input partition in their order
+     * @throws IllegalArgumentException unless an operator has accepted a move of the group away from this id
+     * @throws ConfigException if a row is damaged
+     * @throws SQLException if the database is unavailable, or rejects a statement
+     */
+    public List<ProducerRecord<byte[], byte[]>> outputsBeforeMove(String group, String oldTopicId) throws SQLException {
+        var outputs = new LeftOutputs(
+                Objects.requireNonNull(group, "group"), Objects.requireNonNull(oldTopicId, "oldTopicId"));
+        return inTransaction(outputs::read);
     }
 
     private void warnIfH2WritesLate() {

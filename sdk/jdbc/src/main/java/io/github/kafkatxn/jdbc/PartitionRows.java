@@ -37,7 +37,7 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
     /**
      * Locks the position and returns it. It is negative before the first record, and empty if the row does not exist.
      *
-     * <p>{@link #store} sets the lock id back to 0 in the same transaction. So a committed lock id shows that a
+     * <p>{@link #store} sets the lock id back to 0 in the same transaction. So a committed positive one shows that a
      * transform has committed changes without their position.
      */
     OptionalLong lock(Sql sql, long lockId) throws SQLException {
@@ -48,6 +48,9 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
             return OptionalLong.empty();
         }
         Position position = rows.get(0);
+        if (position.lockId == TopicRows.LEFT) {
+            throw new TopicRows(group, topicId, topic).left(sql.tablePrefix());
+        }
         if (position.lockId != 0) {
             throw new ConfigException("The transform for " + topic + "-" + partition
                     + " has committed the database transaction itself, for example with COMMIT, TRUNCATE or a stored procedure."
@@ -62,6 +65,7 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
 
     /** Inserts the position. If two members do this at the same time, one of them fails and tries again later. */
     int insert(Sql sql) throws SQLException {
+        new TopicRows(group, topicId, topic).requireNotLeft(sql);
         warnAboutDeletedTopics(sql);
         return sql.update(
                 "INSERT INTO #positions (group_id, topic_id, partition_id, topic_name, next_offset, lock_id)"
@@ -83,7 +87,7 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
         if (!ids.isEmpty()) {
             LOG.warn(
                     "The table {}outputs contains outputs of {}-{} from before the topic was deleted or moved (topic ids {}). The group {}"
-                            + " does not send them. Check whether Kafka has them, then delete the rows",
+                            + " does not send them. Send those that Kafka lacks (see failover.md), then delete the rows",
                     sql.tablePrefix(),
                     topic,
                     partition,
@@ -139,7 +143,7 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
     }
 
     private String literalWhere() {
-        return " WHERE group_id = '" + group.replace("'", "''") + "' AND topic_id = '" + topicId
-                + "' AND partition_id = " + partition + ";";
+        return " WHERE group_id = " + Sql.literal(group) + " AND topic_id = '" + topicId + "' AND partition_id = "
+                + partition + ";";
     }
 }

@@ -32,6 +32,11 @@ record Sql(Connection connection, String tablePrefix) {
         return ids.stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 
+    /** {@return the text as it stands in a statement for an operator} */
+    static String literal(String text) {
+        return "'" + text.replace("'", "''") + "'";
+    }
+
     String product() throws SQLException {
         return connection.getMetaData().getDatabaseProductName();
     }

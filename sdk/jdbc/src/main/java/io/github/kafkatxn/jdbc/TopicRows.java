@@ -3,6 +3,7 @@ package io.github.kafkatxn.jdbc;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.TreeMap;
+import org.apache.kafka.common.config.ConfigException;
 
 /**
  * The statements that tell under which ids a group has used a topic. Each position counts, except for the -1 of a new
@@ -14,6 +15,15 @@ record TopicRows(String group, String topicId, String topic) {
      * in use. The commands for an operator write it.
      */
     static final long ACCEPTED = -2;
+
+    /**
+     * The lock id of each row of a topic id from which the group has moved. The lock ids of transactions are positive.
+     *
+     * <p>A deployment that is rolled back to the old cluster must stop, or it applies the backlog a second time. But
+     * two regions can share a database and a group id, and must not stop each other again and again. So only the
+     * acceptance of a move sets marks, and the command of the stop only clears those of its own id.
+     */
+    static final long LEFT = -1;
 
     private static final String USED = " FROM #positions WHERE group_id = ? AND next_offset <> -1";
 
@@ -32,10 +42,32 @@ record TopicRows(String group, String topicId, String topic) {
         return outputs;
     }
 
-    /** The row has the partition -1, so it cannot collide with a row that an instance inserts. */
+    /**
+     * The marks come first, so the processor cannot continue without them. They keep the lock id of a forbidden commit.
+     * The new row has the partition -1, so it cannot collide with a row that an instance inserts.
+     */
     String acceptCommand(String tablePrefix) {
-        return "INSERT INTO " + tablePrefix
-                + "positions (group_id, topic_id, partition_id, topic_name, next_offset, lock_id)" + " VALUES ('"
-                + group.replace("'", "''") + "', '" + topicId + "', -1, '" + topic + "', " + ACCEPTED + ", 0);";
+        return "UPDATE " + tablePrefix + "positions SET lock_id = CASE WHEN topic_id = '" + topicId + "' THEN 0 ELSE "
+                + LEFT + " END WHERE group_id = " + Sql.literal(group) + " AND topic_name = '" + topic
+                + "' AND lock_id <= 0; INSERT INTO " + tablePrefix
+                + "positions (group_id, topic_id, partition_id, topic_name, next_offset, lock_id) VALUES ("
+                + Sql.literal(group) + ", '" + topicId + "', -1, '" + topic + "', " + ACCEPTED + ", 0);";
+    }
+
+    /** A partition without a row has no mark of its own. */
+    void requireNotLeft(Sql sql) throws SQLException {
+        String marked = "SELECT 1 FROM #positions WHERE group_id = ? AND topic_id = ? AND lock_id = ? LIMIT 1";
+        if (!sql.query(marked, row -> true, group, topicId, LEFT).isEmpty()) {
+            throw left(sql.tablePrefix());
+        }
+    }
+
+    ConfigException left(String tablePrefix) {
+        return new ConfigException("The group " + group + " has moved away from this topic " + topic + " (id " + topicId
+                + "), and may have applied its records in the other cluster. Check bootstrap.servers. To move back, follow"
+                + " failover.md. Only if this cluster has records of its own, as in another region with the same database"
+                + " and group id, or if the transform skips booked ids, run `UPDATE " + tablePrefix
+                + "positions SET lock_id = 0 WHERE group_id = " + Sql.literal(group) + " AND topic_id = '" + topicId
+                + "' AND lock_id = " + LEFT + ";`");
     }
 }

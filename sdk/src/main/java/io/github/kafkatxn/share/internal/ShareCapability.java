@@ -5,6 +5,7 @@ import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.admin.Features;
 import io.github.kafkatxn.internal.admin.ShareGroupCorrection;
 import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.config.ShellWord;
 import io.github.kafkatxn.internal.wire.Deadline;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorClassifier;
@@ -84,7 +85,7 @@ public final class ShareCapability {
                 ShareGroupCorrection.warnOfUnsafeReading(
                         admin,
                         groupId,
-                        "use kafka-configs.sh --alter --group " + groupId
+                        "use kafka-configs.sh --alter --group " + ShellWord.of(groupId)
                                 + " --add-config NAME=VALUE --bootstrap-server SERVERS",
                         LOG,
                         deadline);

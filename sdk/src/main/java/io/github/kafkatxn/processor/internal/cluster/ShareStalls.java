@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.cluster;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.kafkatxn.internal.config.ShellWord;
 import io.github.kafkatxn.internal.topic.RecordSearch.Range;
 import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.processor.WaitReason;
@@ -165,7 +166,8 @@ public final class ShareStalls {
                 + " kafka-configs.sh, as far as the brokers allow (4000 by default). It must exceed the records that one"
                 + " transaction has aborted in this partition. If the group still stands, and only if the status of no"
                 + " instance has a job of this partition, stop all instances, and run kafka-share-groups.sh with --topic "
-                + partition.topic() + ":" + partition.partition() + " --reset-offsets --to-offset " + aborted.to()
+                + ShellWord.of(partition.topic() + ":" + partition.partition()) + " --reset-offsets --to-offset "
+                + aborted.to()
                 + " --execute. That move loses each unfinished job before this offset"
                 + " (see the guide share-groups.md)";
     }

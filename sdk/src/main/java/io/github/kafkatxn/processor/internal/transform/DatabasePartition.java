@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.transform;
 
+import io.github.kafkatxn.internal.config.ShellWord;
 import io.github.kafkatxn.internal.stored.StoredOutputs;
 import io.github.kafkatxn.internal.topic.RecordSearch;
 import io.github.kafkatxn.processor.DatabaseTransform;
@@ -215,9 +216,9 @@ final class DatabasePartition {
                 + " next_offset in the positions table before the next start. Do not move their offsets forward while"
                 + " the outputs table has rows for them, because Kafka may not have these outputs yet. "
                 + unsent + "To " + advice
-                + ", stop all instances and run `kafka-consumer-groups.sh --bootstrap-server HOST:PORT --group " + group
-                + " --topic " + id.topic() + ":"
-                + id.partition() + " --reset-offsets --to-offset " + position + " --execute`. To " + alternative
+                + ", stop all instances and run `kafka-consumer-groups.sh --bootstrap-server HOST:PORT --group "
+                + ShellWord.of(group) + " --topic " + ShellWord.of(id.topic() + ":" + id.partition())
+                + " --reset-offsets --to-offset " + position + " --execute`. To " + alternative
                 + ", run `" + database.resetCommand(group, id) + "`");
     }
 

@@ -70,19 +70,23 @@ final class MovedTopicCheck {
             throw new ConfigException("The group " + group + " seems to have moved to another cluster: its offsets lie"
                     + " after records that the database does not know. Translated offsets can lag behind, so the processor"
                     + " could apply records twice. Stop all instances on the old cluster. Make sure that the transform"
-                    + " skips repeated messages, or that the offsets are exact; see failover.md. "
+                    + " skips repeated messages, or that the offsets are exact. If the database has lost commits too, as in"
+                    + " a restore or a failover, rewind the group to before the restore point, or the records in between"
+                    + " are never applied; see failover.md. "
                     + remedy(topic, id, former) + remediesOfOtherTopics(offsets));
         }
         if (!passed.getAndSet(true)) {
             LOG.warn(
-                    "{}: {} The processor continues {}; see failover.md",
+                    "{}: {} The processor continues {}; see failover.md. After a move, run `{}`, so that an instance with the"
+                            + " old address stops",
                     lane,
                     finding(topic, id, former),
                     hasPassedRecords
                             ? "after some records, because auto.offset.reset=" + reset.policy
                                     + " may have set the offsets."
                                     + " If the topic is a copy of the old one, records can be applied again or skipped"
-                            : "at the first record. If the topic is a copy of the old one, its records are applied again");
+                            : "at the first record. If the topic is a copy of the old one, its records are applied again",
+                    database(topic).acceptMoveCommand(group, topic, id));
         }
     }
 
@@ -139,7 +143,8 @@ final class MovedTopicCheck {
                 + String.join(" and ", former.keySet()) + ". Rows of stored outputs from that time: " + stored
                 + (stored == 0
                         ? "."
-                        : ". These outputs may have reached no cluster, and the processor does not send them.");
+                        : ". These outputs may have reached no cluster, and the processor does not send them."
+                                + " Database.outputsBeforeMove returns them.");
     }
 
     private Map<String, Long> formerIds(String name, Uuid current) {
