@@ -70,6 +70,18 @@ public interface DatabaseTransform<K, V> {
     }
 
     /**
+     * Finds the topic ids that an {@link #acceptMoveCommand} has replaced. A processor stops if its cluster has one of
+     * them, because it would apply the backlog of the old cluster again. The default is empty, which disables that
+     * check.
+     *
+     * @param group the consumer group
+     * @return each such id, with a command that lets the group use it again
+     */
+    default Map<String, String> leftTopicIds(String group) {
+        return Map.of();
+    }
+
+    /**
      * {@return a value that is equal for transforms with the same tables of positions and outputs} Only such transforms
      * can share a {@linkplain ProcessorBuilder#retryTopic retry topic}. The default is this transform.
      */

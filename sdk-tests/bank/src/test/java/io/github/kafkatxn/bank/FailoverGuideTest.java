@@ -99,6 +99,46 @@ class FailoverGuideTest {
     }
 
     @Test
+    void anInstanceWithTheOldAddressDoesNotBookTheFirstRetriesAgain() throws Exception {
+        parkRetries(old, 0, 20);
+        old.mirrorTo(next);
+        next.setOffset("transfers", 20);
+        next.transfer(20, 21);
+        runStatements(stop(next));
+
+        assertThat(stop(old)).contains("has moved away from the topics [transfers]");
+    }
+
+    @Test
+    void anotherRegionWithTheSameGroupIdStopsOnceForAllItsTopics() throws Exception {
+        try (Site east = new Site()) {
+            parkRetries(east, 100, 110);
+            finish(east);
+            parkRetries(old, 0, 10);
+            finish(old);
+            try (Processor running = bankWithRetries(east).build()) {
+                running.start();
+                east.transfer(110, 111);
+                eventually(() -> east.receipts().size() == 11);
+                old.mirrorTo(next);
+                next.setOffset("transfers", 10);
+                next.setOffset("retries", next.end("retries"));
+                next.transfer(10, 11);
+                runStatements(stop(next));
+
+                east.transfer(111, 112);
+                runStatements(running.awaitStop(TIMEOUT).orElseThrow().message());
+            }
+            parkRetries(east, 112, 121);
+            finish(east);
+            finish(next);
+
+            assertThat(booked()).isEqualTo(11 + 21);
+            assertThat(east.receipts()).containsExactlyInAnyOrderElementsOf(ids(100, 121));
+        }
+    }
+
+    @Test
     void afterTheLossOfKafkaAndTheDatabaseARewindBooksTheLostTransfers() throws Exception {
         old.transfer(0, 150);
         finish(old);
@@ -163,13 +203,13 @@ class FailoverGuideTest {
     @ValueSource(booleans = {true, false})
     void aRestoreWithRetriesBooksEachTransferOnce(boolean retriesWaitInBackup) throws Exception {
         if (retriesWaitInBackup) {
-            parkRetries(0, 50);
+            parkRetries(old, 0, 50);
         } else {
             old.transfer(0, 50);
             finish(old);
         }
         backUp();
-        parkRetries(50, 100);
+        parkRetries(old, 50, 100);
         finish(old);
         assertThat(booked()).isEqualTo(100);
         restore();
@@ -187,13 +227,30 @@ class FailoverGuideTest {
         assertThat(old.receipts()).containsAll(ids(0, 100)).hasSize(retriesWaitInBackup ? 155 : 150);
     }
 
-    private void parkRetries(int from, int to) throws Exception {
+    @Test
+    void aRewindByTimeBooksWhatANewRowHasHidden() throws Exception {
+        backUp();
+        old.transfer(0, 10);
+        finish(old);
+        restore();
+        old.transfer(10, 11);
+        finish(old);
+        assertThat(booked()).isEqualTo(1);
+
+        old.setOffset("transfers", 0);
+        runStatements(stop(old));
+        finish(old);
+
+        assertThat(booked()).isEqualTo(11);
+    }
+
+    private void parkRetries(Site site, int from, int to) throws Exception {
         fails = id -> id % 10 == 0;
-        old.transfer(from, to);
+        site.transfer(from, to);
         try (Processor processor =
-                bank(old).retryTopic("retries", Duration.ofHours(1)).build()) {
+                bank(site).retryTopic("retries", Duration.ofHours(1)).build()) {
             processor.start();
-            eventually(() -> old.offsets().getOrDefault("transfers", 0L) == to);
+            eventually(() -> site.offsets().getOrDefault("transfers", 0L) == site.end("transfers"));
         }
         fails = id -> false;
     }
@@ -250,10 +307,14 @@ class FailoverGuideTest {
                 .maxAttempts(1);
     }
 
-    /** Runs an instance until the group has no lag. Waiting retries are due at once. */
+    /** Waiting retries are due at once. */
+    private ProcessorBuilder<ExactlyOnceProcessor> bankWithRetries(Site site) {
+        return bank(site).retryTopic("retries", Duration.ofMillis(1));
+    }
+
+    /** Runs an instance until the group has no lag. */
     private void finish(Site site) {
-        try (Processor processor =
-                bank(site).retryTopic("retries", Duration.ofMillis(1)).build()) {
+        try (Processor processor = bankWithRetries(site).build()) {
             processor.start();
             site.kafka.awaitLagZero("bank", "transfers", "retries");
         }
@@ -262,7 +323,7 @@ class FailoverGuideTest {
     /** {@return the message of an instance that stops before it books anything} */
     private String stop(Site site) {
         long before = booked();
-        try (Processor processor = bank(site).build()) {
+        try (Processor processor = bankWithRetries(site).build()) {
             processor.start();
             eventually(() -> processor.stopReason().isPresent() || booked() != before);
             assertThat(booked()).as("bookings").isEqualTo(before);
@@ -271,7 +332,10 @@ class FailoverGuideTest {
     }
 
     private void runStatements(String message) {
-        Pattern.compile("(UPDATE|INSERT) [^;]*").matcher(message).results().forEach(each -> jdbc.execute(each.group()));
+        Pattern.compile("(UPDATE|INSERT|DELETE) [^;]*")
+                .matcher(message)
+                .results()
+                .forEach(each -> jdbc.execute(each.group()));
     }
 
     private void backUp() {

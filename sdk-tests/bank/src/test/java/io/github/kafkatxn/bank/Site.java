@@ -43,7 +43,10 @@ final class Site implements AutoCloseable {
         write(IntStream.range(from, to).mapToObj(id -> new ProducerRecord<>("transfers", "" + id, "1,2,1")));
     }
 
-    /** Copies the committed records, as MirrorMaker does. They get other offsets, because no marker is copied. */
+    /**
+     * Copies the committed transfers and receipts, as MirrorMaker does. They get other offsets, because no marker is
+     * copied.
+     */
     void mirrorTo(Site target) throws Exception {
         for (String topic : List.of("transfers", "receipts")) {
             target.write(kafka.records(topic).stream()

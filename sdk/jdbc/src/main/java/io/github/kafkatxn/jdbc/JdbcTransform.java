@@ -184,22 +184,27 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
     @Override
     public Set<String> groupsWithPositions(String topic) {
         String query = "SELECT DISTINCT group_id FROM #positions WHERE topic_name = ? AND next_offset >= 0";
-        return readPositions(topic, sql -> Set.copyOf(sql.query(query, row -> row.getString(1), topic)));
+        return readPositions("topic " + topic, sql -> Set.copyOf(sql.query(query, row -> row.getString(1), topic)));
     }
 
     @Override
     public Map<String, Long> formerTopicIds(String group, String topic, Uuid id) {
-        return readPositions(topic, new TopicRows(group, id.toString(), topic)::formerIds);
+        return readPositions("topic " + topic, new TopicRows(group, id.toString(), topic)::formerIds);
     }
 
-    private <T> T readPositions(String topic, Sql.SqlFunction<Sql, T> queries) {
+    @Override
+    public Map<String, String> leftTopicIds(String group) {
+        return readPositions("group " + group, sql -> TopicRows.leftIds(sql, group));
+    }
+
+    private <T> T readPositions(String subject, Sql.SqlFunction<Sql, T> queries) {
         try (JdbcTransaction transaction = connect()) {
             return database.run(transaction, sql -> {
                 sql.usePrimary("#positions", "lock_id");
                 return queries.apply(sql);
             });
         } catch (SQLException e) {
-            throw database.failure("read the positions of the topic " + topic, e);
+            throw database.failure("read the positions of the " + subject, e);
         }
     }
 

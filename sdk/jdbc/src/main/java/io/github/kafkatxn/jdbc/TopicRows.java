@@ -21,7 +21,7 @@ record TopicRows(String group, String topicId, String topic) {
      *
      * <p>A deployment that is rolled back to the old cluster must stop, or it applies the backlog a second time. But
      * two regions can share a database and a group id, and must not stop each other again and again. So only the
-     * acceptance of a move sets marks, and the command of the stop only clears those of its own id.
+     * acceptance of a move sets marks, and the command of the stop only clears those of its own cluster.
      */
     static final long LEFT = -1;
 
@@ -62,12 +62,25 @@ record TopicRows(String group, String topicId, String topic) {
         }
     }
 
+    /** The processor replaces this message with one for all topics of its cluster. */
     ConfigException left(String tablePrefix) {
         return new ConfigException("The group " + group + " has moved away from this topic " + topic + " (id " + topicId
-                + "), and may have applied its records in the other cluster. Check bootstrap.servers. To move back, follow"
-                + " failover.md. Only if this cluster has records of its own, as in another region with the same database"
-                + " and group id, or if the transform skips booked ids, run `UPDATE " + tablePrefix
-                + "positions SET lock_id = 0 WHERE group_id = " + Sql.literal(group) + " AND topic_id = '" + topicId
-                + "' AND lock_id = " + LEFT + ";`");
+                + "). Check bootstrap.servers, and read failover.md before you run `"
+                + returnCommand(tablePrefix, group, topicId) + "`");
+    }
+
+    /** {@return each topic id from which the group has moved, with the command that clears its mark} */
+    static Map<String, String> leftIds(Sql sql, String group) throws SQLException {
+        String marked = "SELECT DISTINCT topic_id FROM #positions WHERE group_id = ? AND lock_id = ?";
+        Map<String, String> commands = new TreeMap<>();
+        for (String id : sql.query(marked, row -> row.getString(1), group, LEFT)) {
+            commands.put(id, returnCommand(sql.tablePrefix(), group, id));
+        }
+        return commands;
+    }
+
+    private static String returnCommand(String tablePrefix, String group, String topicId) {
+        return "UPDATE " + tablePrefix + "positions SET lock_id = 0 WHERE group_id = " + Sql.literal(group)
+                + " AND topic_id = '" + topicId + "' AND lock_id = " + LEFT + ";";
     }
 }

@@ -68,7 +68,10 @@ final class OtherStates {
         return names;
     }
 
-    /** A principal needs no ACL for a topic that it does not use. */
+    /**
+     * A principal needs no ACL for a topic that it does not use, and the open transaction of another group must not
+     * block it. An entry behind such a transaction is so new that the coordinator still knows its transactional id.
+     */
     private boolean hasStart(String topic) {
         try {
             return clients.describe(topic) != null
@@ -86,6 +89,7 @@ final class OtherStates {
     }
 
     private long offset(String topic, OffsetSpec spec) {
-        return Objects.requireNonNull(clients.offsets(topic, 1, spec).get(0));
+        return Objects.requireNonNull(
+                clients.offsets(topic, 1, spec, IsolationLevel.READ_COMMITTED).get(0));
     }
 }

@@ -19,7 +19,10 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Serdes;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -80,6 +83,32 @@ class SecondStateTest {
         writeLetter("shop", "shop-letters");
 
         assertThat(letters("shop", "shop-letters").replay(all()).count()).isEqualTo(1);
+    }
+
+    @Test
+    void anOperatorCanLeaveAStateTopicOnPurpose() throws Exception {
+        letters("shop", "dead-state").discard(all());
+        forgetTransactionalIds();
+        writeLetter("shop", "shop-letters");
+
+        letters("shop", "shop-letters").acceptLostState();
+
+        assertThat(letters("shop", "shop-letters").replay(all()).count()).isEqualTo(1);
+    }
+
+    @Test
+    void theOpenTransactionOfAnotherGroupDoesNotBlockAFirstReplay() throws Exception {
+        letters("audit", "dead-state").prepare();
+        writeLetter("shop", "shop-letters");
+        Map<String, Object> properties =
+                Map.of("bootstrap.servers", kafka.bootstrapServers(), "transactional.id", "audit");
+        try (var crashed = new KafkaProducer<>(properties, new StringSerializer(), new StringSerializer())) {
+            crashed.initTransactions();
+            crashed.beginTransaction();
+            crashed.send(new ProducerRecord<>("dead-state", "entry", "")).get();
+
+            assertThat(letters("shop", "shop-letters").replay(all()).count()).isEqualTo(1);
+        }
     }
 
     @Test

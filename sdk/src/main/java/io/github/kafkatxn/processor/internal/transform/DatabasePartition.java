@@ -214,7 +214,7 @@ final class DatabasePartition {
                 + ", but the database continues at offset " + position + ". " + reason
                 + ". Other partitions are probably affected too: compare their offsets with"
                 + " next_offset in the positions table before the next start. Do not move their offsets forward while"
-                + " the outputs table has rows for them, because Kafka may not have these outputs yet. "
+                + " the outputs table has rows for them, because Kafka may not have these outputs yet (see failover.md). "
                 + unsent + "To " + advice
                 + ", stop all instances and run `kafka-consumer-groups.sh --bootstrap-server HOST:PORT --group "
                 + ShellWord.of(group) + " --topic " + ShellWord.of(id.topic() + ":" + id.partition())

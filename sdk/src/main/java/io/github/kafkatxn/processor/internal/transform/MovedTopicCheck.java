@@ -34,6 +34,7 @@ final class MovedTopicCheck {
     private final String group;
     private final String topic;
     private final Uuid id;
+    private final LeftClusterCheck leftCluster;
 
     MovedTopicCheck(LaneContext lane, AdminQueries cluster, String topic, Uuid id) {
         this.lane = lane;
@@ -41,6 +42,7 @@ final class MovedTopicCheck {
         this.group = lane.settings.groupId;
         this.topic = topic;
         this.id = id;
+        this.leftCluster = new LeftClusterCheck(lane, cluster, topic);
     }
 
     /**
@@ -50,10 +52,25 @@ final class MovedTopicCheck {
      * @throws ConfigException if the topic has moved, and no operator has accepted that
      */
     void require(InputSearch search, BooleanSupplier cancelled) {
-        if (!passed.get() && !formerIds(topic, id).isEmpty()) {
-            judgeOffsets(search, cancelled);
+        if (!passed.get()) {
+            leftCluster.refusal().ifPresent(refusal -> {
+                throw refusal;
+            });
+            if (!formerIds(topic, id).isEmpty()) {
+                judgeOffsets(search, cancelled);
+            }
         }
         passed.set(true);
+    }
+
+    /** {@return the reason for a stop, after the database has refused a transaction} The group may just have moved. */
+    ConfigException explain(ConfigException refusal) {
+        try {
+            return leftCluster.refusal().orElse(refusal);
+        } catch (RuntimeException unknown) {
+            refusal.addSuppressed(unknown);
+            return refusal;
+        }
     }
 
     private void judgeOffsets(InputSearch search, BooleanSupplier cancelled) {
