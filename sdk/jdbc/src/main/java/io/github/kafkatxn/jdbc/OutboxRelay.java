@@ -413,8 +413,8 @@ final class OutboxRelay {
             return OptionalLong.of(position.get().offset());
         }
         reportTakeover(error);
-        KafkaException reason = sendFailures.ofBatch(error, records);
-        if (!independentTopics || !sendFailures.blamesRow(error, records)) {
+        KafkaException reason = sendFailures.ofBatch(transaction, error, records);
+        if (!independentTopics || !sendFailures.blamesRow(transaction, error, records)) {
             throw reason;
         }
         hold(records.values().iterator().next().topic(), records.firstKey(), reason);

@@ -1,7 +1,8 @@
 package io.github.kafkatxn.jdbc;
 
+import io.github.kafkatxn.producer.Transaction;
+import io.github.kafkatxn.producer.internal.FailedTopics;
 import io.github.kafkatxn.result.TxnError;
-import io.github.kafkatxn.result.internal.RecordTopic;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -20,18 +21,18 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 record SendFailures(String positionTopic, String table, boolean independentTopics) {
 
     /** {@return whether the batch has one row, and Kafka rejects that row} */
-    boolean blamesRow(TxnError error, SortedMap<Long, ProducerRecord<byte[], byte[]>> records) {
+    boolean blamesRow(Transaction<?, ?> transaction, TxnError error, SortedMap<Long, ProducerRecord<byte[], byte[]>> records) {
         return records.size() == 1
                 && isRejection(error, records.values().iterator().next())
-                && !isAboutPosition(error);
+                && !isAboutPosition(transaction, error);
     }
 
-    KafkaException ofBatch(TxnError error, SortedMap<Long, ProducerRecord<byte[], byte[]>> records) {
+    KafkaException ofBatch(Transaction<?, ?> transaction, TxnError error, SortedMap<Long, ProducerRecord<byte[], byte[]>> records) {
         ProducerRecord<byte[], byte[]> first = records.values().iterator().next();
         String advice = "";
         if (records.size() > 1) {
             advice = " The relay retries with smaller batches. If one row fails, a later message names it.";
-        } else if (blamesRow(error, records)) {
+        } else if (blamesRow(transaction, error, records)) {
             advice = adviceForRow(error.cause(), first);
         } else if (isRejection(error, first)) {
             advice = adviceForPosition(error, first);
@@ -86,10 +87,11 @@ record SendFailures(String positionTopic, String table, boolean independentTopic
                 .matches("(?s).*[Tt]opic " + Pattern.quote(record.topic()) + " .*not present in metadata.*");
     }
 
-    private boolean isAboutPosition(TxnError error) {
+    /** The future of the position would not do, because it also fails after a rejected row. */
+    private boolean isAboutPosition(Transaction<?, ?> transaction, TxnError error) {
         return error.cause() instanceof TopicAuthorizationException denied
                 ? denied.unauthorizedTopics().contains(positionTopic)
-                : RecordTopic.isIn(error, positionTopic);
+                : positionTopic.equals(FailedTopics.of(transaction, error));
     }
 
     private String adviceForRow(Throwable cause, ProducerRecord<?, ?> record) {
