@@ -47,7 +47,10 @@ final class FailureStages {
         return task.valueFailed || values.suspects.contains(task.first) ? values : transforms;
     }
 
-    /** {@return the run of the other stage of an attempt, or null} Together, the two cost no more letters than one. */
+    /**
+     * {@return the run of {@link #transforms} for {@link #values}, and the reverse; null if there is none} The two share
+     * their limits and their timed releases. So an outage that breaks both costs no more letters than one that breaks one.
+     */
     @Nullable
     FailureRun siblingRun(Stage stage) {
         return stage == outputs ? null : (stage == values ? transforms : values).run;

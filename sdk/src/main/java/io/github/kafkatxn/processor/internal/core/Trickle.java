@@ -45,8 +45,9 @@ final class Trickle {
     }
 
     /**
-     * A transaction takes no more records, and has its flush and its offsets ahead. The next one cannot end before that
-     * commit, so a poll during the commit is early enough. That does not hold if the transforms need the time.
+     * Puts off the next poll until {@link #commitBegins}, because a transaction takes no more records. It must still
+     * flush, send its offsets and commit, and new records could not be committed before that. But if transforms are
+     * running, the lane polls at once: they need that time for the new records.
      */
     void filled(long now) {
         pollAt = scheduler.isIdle() ? now + LONGEST_REST : Times.AT_ONCE;
