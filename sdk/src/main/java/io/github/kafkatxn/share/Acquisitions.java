@@ -1,6 +1,6 @@
 package io.github.kafkatxn.share;
 
-import io.github.kafkatxn.share.internal.RecordPosition;
+import io.github.kafkatxn.share.internal.strict.RecordPosition;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;

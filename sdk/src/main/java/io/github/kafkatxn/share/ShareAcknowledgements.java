@@ -1,7 +1,7 @@
 package io.github.kafkatxn.share;
 
 import io.github.kafkatxn.internal.client.ShareConsumerInternals.PartitionAcknowledgements;
-import io.github.kafkatxn.share.internal.AcknowledgementHistory.TakenSet;
+import io.github.kafkatxn.share.internal.strict.AcknowledgementHistory.TakenSet;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,6 +1,6 @@
-package io.github.kafkatxn.share.internal;
+package io.github.kafkatxn.share.internal.strict;
 
-import io.github.kafkatxn.share.internal.TransactionTrace.Moment;
+import io.github.kafkatxn.share.internal.strict.StrictConsumerFacts.Moment;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -28,7 +28,7 @@ public final class AcknowledgementHistory {
 
     /** A transaction that was open during an {@code ACCEPT}. */
     private static final class Origin {
-        final TransactionTrace transaction;
+        final StrictConsumerFacts transaction;
 
         /** The application accepts before it sends, so the transaction may never have had all outputs. */
         final boolean acceptsFirst;
@@ -36,7 +36,7 @@ public final class AcknowledgementHistory {
         /** The changes of the consumer until the end of the transaction. */
         long changes;
 
-        Origin(TransactionTrace transaction) {
+        Origin(StrictConsumerFacts transaction) {
             this.transaction = transaction;
             this.acceptsFirst = transaction.records() == 0;
         }
@@ -47,24 +47,28 @@ public final class AcknowledgementHistory {
             return origins.stream().anyMatch(origin -> origin.transaction.hasFailed());
         }
 
-        boolean wasMadeIn(TransactionTrace transaction) {
+        boolean wasMadeIn(StrictConsumerFacts transaction) {
             return origins.stream().anyMatch(origin -> origin.transaction == transaction);
         }
     }
 
     private final Map<RecordPosition, Acknowledgement> inConsumer = new HashMap<>();
     private final Map<RecordPosition, TakenSet> takenSincePoll = new HashMap<>();
-    private final Map<TransactionTrace, Origin> openOrigins = new HashMap<>();
+    private final Map<StrictConsumerFacts, Origin> openOrigins = new HashMap<>();
 
-    /** Counts new acknowledgements. Each {@code ACCEPT} is new, because its outputs could hide missing ones. */
+    /**
+     * Counts the calls of {@code acknowledge} after which a transaction is no pure repeat of a failed one. A repeated
+     * {@code ACCEPT} counts too: its record may have sent its outputs twice, so the totals would match although another
+     * record has none.
+     */
     private long changes;
 
     /** The application has acknowledged a record on this thread. */
     public synchronized void acknowledged(RecordPosition position, AcknowledgeType type) {
-        openOrigins.keySet().removeIf(TransactionTrace::hasEnded);
+        openOrigins.keySet().removeIf(StrictConsumerFacts::hasEnded);
         List<Origin> origins = new ArrayList<>();
         if (type == AcknowledgeType.ACCEPT) {
-            for (TransactionTrace open : TransactionTrace.openOnThisThread()) {
+            for (StrictConsumerFacts open : StrictConsumerFacts.openOnThisThread()) {
                 origins.add(openOrigins.computeIfAbsent(open, Origin::new));
             }
         }
@@ -100,7 +104,7 @@ public final class AcknowledgementHistory {
     public final class TakenSet {
         private final Moment taken = new Moment();
         private final Map<RecordPosition, Acknowledgement> voidAccepts;
-        private final List<TransactionTrace> receivers = new ArrayList<>();
+        private final List<StrictConsumerFacts> receivers = new ArrayList<>();
 
         /** The acknowledgements that the client creates itself, such as gaps, do not count. */
         private final boolean empty;
@@ -121,9 +125,9 @@ public final class AcknowledgementHistory {
         }
 
         /** {@return the refusal, if no further call can make this set valid in the transaction} */
-        public Optional<Refusal> addTo(TransactionTrace transaction) {
+        public Optional<Refusal> addTo(StrictConsumerFacts transaction) {
             synchronized (AcknowledgementHistory.this) {
-                receivers.removeIf(TransactionTrace::hasFailed);
+                receivers.removeIf(StrictConsumerFacts::hasFailed);
                 receivers.add(transaction);
                 // The outputs may follow their acknowledgements.
                 return checkVoidAccepts(transaction, origin -> true);
@@ -131,7 +135,7 @@ public final class AcknowledgementHistory {
         }
 
         /** {@return the refusal, if the transaction must not commit this set} Call it on the owner thread. */
-        public Optional<Refusal> checkCommit(TransactionTrace transaction) {
+        public Optional<Refusal> checkCommit(StrictConsumerFacts transaction) {
             synchronized (AcknowledgementHistory.this) {
                 // A program that repeats its outputs without the set of the failed transaction would duplicate them.
                 // A program that skips a failed chunk, and whose last chunk is empty, has nothing to duplicate.
@@ -141,7 +145,7 @@ public final class AcknowledgementHistory {
             }
         }
 
-        private Optional<Refusal> checkVoidAccepts(TransactionTrace transaction, Predicate<Origin> hasOutputs) {
+        private Optional<Refusal> checkVoidAccepts(StrictConsumerFacts transaction, Predicate<Origin> hasOutputs) {
             Map<RecordPosition, Acknowledgement> foreign = new HashMap<>(voidAccepts);
             // A thread can have open transactions of several producers. The receiver is the one with the outputs.
             foreign.values().removeIf(accept -> accept.wasMadeIn(transaction));
@@ -159,7 +163,7 @@ public final class AcknowledgementHistory {
                             + " them with RELEASE."));
         }
 
-        private boolean hasOutputsOf(Origin origin, TransactionTrace repeat) {
+        private boolean hasOutputsOf(Origin origin, StrictConsumerFacts repeat) {
             return repeat.hasAsManyRecordsAs(origin.transaction)
                     && (!origin.acceptsFirst || repeat.records() >= accepts);
         }
@@ -187,7 +191,7 @@ public final class AcknowledgementHistory {
         private boolean hasLostItsTransaction() {
             return receivers.isEmpty()
                     ? taken.precedesFailure()
-                    : receivers.stream().allMatch(TransactionTrace::hasFailed);
+                    : receivers.stream().allMatch(StrictConsumerFacts::hasFailed);
         }
     }
 }

@@ -1,4 +1,4 @@
-package io.github.kafkatxn.share.internal;
+package io.github.kafkatxn.share.internal.strict;
 
 import java.util.List;
 import java.util.Map;
@@ -8,18 +8,18 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The facts about one transaction that a strict share consumer needs. The application does not pass its transaction to
- * {@code acknowledge}, so the consumer finds it by the thread. The owner of the transaction creates the trace.
+ * {@code acknowledge}, so the consumer finds it by the thread. The owner of the transaction creates this object.
  * Thread-safe.
  */
-public final class TransactionTrace {
+public final class StrictConsumerFacts {
     /** Orders the failures of transactions and the {@link Moment}s. */
     private static final AtomicLong SEQUENCE = new AtomicLong();
 
     // Between transactions, a thread keeps only objects of the JDK, and so does not keep the class loader alive.
-    private static final ThreadLocal<List<TransactionTrace>> OPEN = ThreadLocal.withInitial(CopyOnWriteArrayList::new);
+    private static final ThreadLocal<List<StrictConsumerFacts>> OPEN = ThreadLocal.withInitial(CopyOnWriteArrayList::new);
     private static final ThreadLocal<AtomicLong> LAST_FAILURE = ThreadLocal.withInitial(AtomicLong::new);
 
-    private final List<TransactionTrace> openOfOwner = OPEN.get();
+    private final List<StrictConsumerFacts> openOfOwner = OPEN.get();
     private final AtomicLong lastFailureOfOwner = LAST_FAILURE.get();
     private final Map<String, AtomicLong> recordsByTopic = new ConcurrentHashMap<>();
     private volatile boolean committed;
@@ -42,7 +42,7 @@ public final class TransactionTrace {
     }
 
     /** {@return at most one transaction for each producer} */
-    static List<TransactionTrace> openOnThisThread() {
+    static List<StrictConsumerFacts> openOnThisThread() {
         return List.copyOf(OPEN.get());
     }
 
@@ -73,7 +73,7 @@ public final class TransactionTrace {
     }
 
     /** Compares each topic, because a dead letter does not replace an output. */
-    boolean hasAsManyRecordsAs(TransactionTrace other) {
+    boolean hasAsManyRecordsAs(StrictConsumerFacts other) {
         return other.recordsByTopic.keySet().stream().allMatch(topic -> records(topic) >= other.records(topic));
     }
 

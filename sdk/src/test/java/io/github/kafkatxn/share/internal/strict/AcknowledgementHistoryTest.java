@@ -1,9 +1,9 @@
-package io.github.kafkatxn.share.internal;
+package io.github.kafkatxn.share.internal.strict;
 
 import static org.apache.kafka.clients.consumer.AcknowledgeType.ACCEPT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.share.internal.AcknowledgementHistory.TakenSet;
+import io.github.kafkatxn.share.internal.strict.AcknowledgementHistory.TakenSet;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -16,16 +16,16 @@ class AcknowledgementHistoryTest {
 
     @AfterEach
     void endTransactions() {
-        TransactionTrace.openOnThisThread().forEach(TransactionTrace::end);
+        StrictConsumerFacts.openOnThisThread().forEach(StrictConsumerFacts::end);
     }
 
     @Test
     void deadLettersMakeNoRepeat() {
-        TransactionTrace first = begin(1);
+        StrictConsumerFacts first = begin(1);
         accept(0);
         history.acknowledged(new RecordPosition("jobs", 0, 1), AcknowledgeType.REJECT);
         first.end();
-        TransactionTrace second = begin(0);
+        StrictConsumerFacts second = begin(0);
         second.countRecord("jobs-dead");
 
         assertThat(commits(take(0, 1), second)).isFalse();
@@ -33,12 +33,12 @@ class AcknowledgementHistoryTest {
 
     @Test
     void aRepeatNeedsTheOutputsOfEachTopic() {
-        TransactionTrace first = begin(1);
+        StrictConsumerFacts first = begin(1);
         first.countRecord("credits");
         accept(0);
         first.end();
         TakenSet set = take(0);
-        TransactionTrace repeat = begin(2);
+        StrictConsumerFacts repeat = begin(2);
         assertThat(commits(set, repeat)).isFalse();
 
         repeat.countRecord("credits");
@@ -47,7 +47,7 @@ class AcknowledgementHistoryTest {
 
     @Test
     void aReleaseDoesNotReplaceTheAcknowledgementsOfRepeatedOutputs() {
-        TransactionTrace first = begin(1);
+        StrictConsumerFacts first = begin(1);
         accept(0);
         take(0);
         first.end();
@@ -78,7 +78,7 @@ class AcknowledgementHistoryTest {
     void theOutputsOfJobsThatAreAcceptedAgainMakeNoRepeat() {
         acceptAndAbort(3, 0, 1, 2);
         acceptAndAbort(1, 0);
-        TransactionTrace third = begin(2);
+        StrictConsumerFacts third = begin(2);
         accept(1, 2);
 
         assertThat(commits(take(0, 1, 2), third)).isFalse();
@@ -87,7 +87,7 @@ class AcknowledgementHistoryTest {
     @Test
     void theOutputsOfALaterPollMakeNoRepeat() {
         acceptAndAbort(1, 0);
-        TransactionTrace second = begin(1);
+        StrictConsumerFacts second = begin(1);
         TakenSet set = take(0);
         assertThat(set.addTo(second)).isEmpty();
         history.polled();
@@ -98,7 +98,7 @@ class AcknowledgementHistoryTest {
 
     @Test
     void theAbortOfAnotherProducerOnTheThreadVoidsNothing() {
-        TransactionTrace withOutputs = begin(1);
+        StrictConsumerFacts withOutputs = begin(1);
         acceptAndAbort(5, 0);
 
         assertThat(commits(take(0), withOutputs)).isTrue();
@@ -106,7 +106,7 @@ class AcknowledgementHistoryTest {
 
     @Test
     void aSetWithOnlyAGapIsEmpty() {
-        TransactionTrace first = begin(1);
+        StrictConsumerFacts first = begin(1);
         accept(0);
         take(0, 1);
         first.end();
@@ -131,7 +131,7 @@ class AcknowledgementHistoryTest {
     }
 
     private void acceptAndAbort(int records, long... offsets) {
-        TransactionTrace transaction = begin(records);
+        StrictConsumerFacts transaction = begin(records);
         accept(offsets);
         transaction.end();
     }
@@ -144,12 +144,12 @@ class AcknowledgementHistoryTest {
         return history.take(positions(offsets));
     }
 
-    private static boolean commits(TakenSet set, TransactionTrace transaction) {
+    private static boolean commits(TakenSet set, StrictConsumerFacts transaction) {
         return set.addTo(transaction).or(() -> set.checkCommit(transaction)).isEmpty();
     }
 
-    private static TransactionTrace begin(int records) {
-        TransactionTrace transaction = new TransactionTrace();
+    private static StrictConsumerFacts begin(int records) {
+        StrictConsumerFacts transaction = new StrictConsumerFacts();
         transaction.begin();
         for (int i = 0; i < records; i++) {
             transaction.countRecord("results");

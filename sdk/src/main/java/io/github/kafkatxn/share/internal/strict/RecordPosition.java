@@ -1,4 +1,4 @@
-package io.github.kafkatxn.share.internal;
+package io.github.kafkatxn.share.internal.strict;
 
 import java.util.ArrayList;
 import java.util.Collection;
