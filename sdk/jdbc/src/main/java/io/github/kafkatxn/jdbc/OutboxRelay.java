@@ -28,7 +28,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -58,13 +57,13 @@ final class OutboxRelay {
     private static final Duration HEARTBEAT = Duration.ofMillis(500);
     private static final Duration LONGEST_BACKOFF = Duration.ofSeconds(5);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(8);
-    private static final Duration TAKEOVER_AT_CLOSE = Duration.ofSeconds(2);
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(4);
 
     private final String name;
     private final Database database;
     private final OutboxSchema schema;
     private final OutboxTables tables;
+    private final RelayElection election;
     private final StrandedRows stranded;
     private final ProducerSettings settings;
     private final Hooks hooks;
@@ -104,6 +103,7 @@ final class OutboxRelay {
         this.database = database;
         this.schema = schema;
         this.tables = new OutboxTables(schema, name);
+        this.election = new RelayElection(name, tables, pollInterval, takeoverAfter);
         this.stranded = new StrandedRows(name, database, takeoverAfter);
         this.positions = new PositionTopic(name, settings.properties());
         this.settings = PositionGuard.addTo(settings);
@@ -156,60 +156,24 @@ final class OutboxRelay {
 
     /** {@return the shared row at the time of the takeover, or null if the outbox is closed} */
     private @Nullable RelayRow awaitTakeover() throws SQLException {
-        long heartbeat = -1;
-        long changed = 0;
         // Another relay may fail at the same row, so the failure remains until that row is gone.
         Optional<Long> unsent = failure == null ? Optional.empty() : tables.oldestId();
-        boolean seenAlive = false;
-        do {
-            RelayRow row = tables.relayRow();
-            ownerInOtherCluster = null;
-            if (heartbeat < 0 && failures == 0 && !row.free()) {
-                LOG.info(
-                        "{}: another relay is active, or the previous relay ended before its close() finished. This relay takes over"
-                                + " after takeoverAfter={} without progress",
-                        name,
-                        takeoverAfter);
+        return election.awaitTakeover(failures == 0, new RelayElection.Standby() {
+            @Override
+            public void sawOwnRow() {
+                ownerInOtherCluster = null;
             }
-            if (row.heartbeat() != heartbeat) {
-                seenAlive = heartbeat >= 0;
-                heartbeat = row.heartbeat();
-                changed = System.nanoTime();
-            }
-            if (takeOver(row, changed, takeoverAfter)) {
-                return row;
-            }
-            // The active relay reports the topics that it holds.
-            held.clear();
-            if (failure != null && (unsent.isEmpty() || !unsent.equals(tables.oldestId()))) {
-                failure = null;
-            }
-        } while (!isClosedWithin(HEARTBEAT));
-        return takeOverAtClose(seenAlive ? -1 : heartbeat, changed);
-    }
 
-    /**
-     * If rows wait, takes over from a relay that has closed, or that has made no progress since this one started.
-     * Without this rule, a job shorter than {@code takeoverAfter} could never replace a crashed relay.
-     *
-     * @param firstHeartbeat the heartbeat that has not changed so far, or -1 if it has changed
-     */
-    private @Nullable RelayRow takeOverAtClose(long firstHeartbeat, long changed) throws SQLException {
-        RelayRow row = tables.relayRow();
-        while ((row.free() || row.heartbeat() == firstHeartbeat)
-                && tables.oldestId().isPresent()) {
-            if (takeOver(row, changed, TAKEOVER_AT_CLOSE)) {
-                return row;
+            @Override
+            public boolean waitForNextLook() throws SQLException {
+                // The active relay reports the topics that it holds.
+                held.clear();
+                if (failure != null && (unsent.isEmpty() || !unsent.equals(tables.oldestId()))) {
+                    failure = null;
+                }
+                return !isClosedWithin(HEARTBEAT);
             }
-            LockSupport.parkNanos(pollInterval.toNanos());
-            row = tables.relayRow();
-        }
-        return null;
-    }
-
-    /** Becomes the active relay if there is none, or if the row has not changed for longer than the limit. */
-    private boolean takeOver(RelayRow row, long changed, Duration limit) throws SQLException {
-        return (row.free() || System.nanoTime() - changed > limit.toNanos()) && tables.takeOver(row);
+        });
     }
 
     /** {@return true if the relay needs a new producer; false if it has finished after {@link #close}} */

@@ -1,0 +1,243 @@
+package io.github.kafkatxn.producer;
+
+import io.github.kafkatxn.internal.client.Closing;
+import io.github.kafkatxn.internal.client.RetryClock;
+import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.config.BuilderClassLoader;
+import io.github.kafkatxn.internal.config.ClientCreationException;
+import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnResult;
+import io.github.kafkatxn.result.internal.ErrorBuilder;
+import io.github.resilience4j.core.IntervalFunction;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownServerException;
+import org.apache.kafka.common.serialization.Serializer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates the client of a {@link TransactionalProducer}, initialises its transactional id, and explains why that has
+ * failed. One thread at a time calls {@link #init}. Any thread may call the other methods.
+ */
+final class ProducerConnector<K, V> {
+    private static final Logger LOG = LoggerFactory.getLogger(TransactionalProducer.class);
+    private static final Duration UNKNOWN_HOST_PAUSE = Duration.ofMillis(500);
+
+    final ProducerSettings settings;
+    final ListenerNotifier listeners;
+    final InputAdvice advice;
+    final ImplicitAborts aborts;
+    private final Supplier<? extends Serializer<? super K>> keySerializer;
+    private final Supplier<? extends Serializer<? super V>> valueSerializer;
+    private final BuilderClassLoader classLoader;
+    private volatile @Nullable ProducerCore<K, V> core;
+    private volatile boolean closed;
+    private boolean waitsForMarkers;
+
+    ProducerConnector(
+            ProducerSettings settings,
+            Supplier<? extends Serializer<? super K>> keySerializer,
+            Supplier<? extends Serializer<? super V>> valueSerializer) {
+        this(settings, keySerializer, valueSerializer, new InputAdvice(), new ImplicitAborts(), new BuilderClassLoader());
+    }
+
+    private ProducerConnector(
+            ProducerSettings settings,
+            Supplier<? extends Serializer<? super K>> keySerializer,
+            Supplier<? extends Serializer<? super V>> valueSerializer,
+            InputAdvice advice,
+            ImplicitAborts aborts,
+            BuilderClassLoader classLoader) {
+        this.classLoader = classLoader;
+        this.settings = settings;
+        this.advice = advice;
+        this.aborts = aborts;
+        this.keySerializer = keySerializer;
+        this.valueSerializer = valueSerializer;
+        this.listeners = new ListenerNotifier(settings.transactionalId(), settings.listeners());
+    }
+
+    /** {@return the connector for the producer that replaces this one} */
+    ProducerConnector<K, V> successor() {
+        return new ProducerConnector<>(settings, keySerializer, valueSerializer, advice, aborts, classLoader);
+    }
+
+    /** {@return the client with its state; null while there is none} */
+    @Nullable
+    ProducerCore<K, V> core() {
+        return core;
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    /** From now on, {@link #init} closes each client that it creates. The caller closes the present one. */
+    void markClosed() {
+        closed = true;
+        synchronized (this) {
+            notifyAll(); // init() may wait for the DNS.
+        }
+    }
+
+    /** {@return whether the last init has failed because the previous transaction of the id waits for its markers} */
+    boolean waitsForMarkers() {
+        return waitsForMarkers;
+    }
+
+    /**
+     * Waits at most the call timeout.
+     *
+     * @param ready the value of a success
+     * @param closedMeanwhile the result if another thread has closed the producer
+     */
+    <T> TxnResult<T> init(T ready, Supplier<TxnResult<T>> closedMeanwhile) {
+        Deadline deadline = Deadline.in(settings.callTimeout());
+        while (true) {
+            try {
+                ProducerCore<K, V> current = core;
+                return advice.fit(classLoader.call(() -> initialise(current == null ? connect() : current, deadline, ready, closedMeanwhile)));
+            } catch (RuntimeException e) {
+                if (e instanceof TimeoutException && pauseAfterUnknownHost(deadline)) {
+                    continue;
+                }
+                Throwable cause = ClientCreationException.from("producer", e);
+                return TxnResult.failure(advice.fit(ErrorClassifier.classify(Operation.INIT, cause, Condition.NEW)));
+            }
+        }
+    }
+
+    /**
+     * Waits before the next attempt to create a client, because the DNS does not know the brokers at the moment.
+     *
+     * @return whether to try again
+     */
+    private synchronized boolean pauseAfterUnknownHost(Deadline deadline) {
+        Deadline end = deadline.within(UNKNOWN_HOST_PAUSE);
+        boolean interrupted = false;
+        while (!closed && !end.hasPassed()) {
+            try {
+                TimeUnit.NANOSECONDS.timedWait(this, end.remaining().toNanos());
+            } catch (InterruptedException e) {
+                interrupted = true; // As in every other wait of init(), the flag is set again at the end.
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return !interrupted && !closed && !deadline.hasPassed();
+    }
+
+    private ProducerCore<K, V> connect() {
+        RetryClock clock = new RetryClock();
+        Producer<K, V> client = newClient(clock);
+        ProducerCore<K, V> created;
+        try {
+            created = new ProducerCore<>(settings, client, clock, listeners, advice, aborts);
+        } catch (OutOfMemoryError e) {
+            // For example, the process has too many threads. Wrap the error, as the constructor of KafkaProducer does.
+            client.close(Duration.ZERO);
+            throw new KafkaException(e);
+        }
+        core = created;
+        if (closed) {
+            // Another thread has closed the producer, but has not seen this client.
+            ProducerClose.close(created, settings.closeTimeout());
+        }
+        return created;
+    }
+
+    private <T> TxnResult<T> initialise(
+            ProducerCore<K, V> first, Deadline deadline, T ready, Supplier<TxnResult<T>> closedMeanwhile) {
+        waitsForMarkers = false;
+        ProducerCore<K, V> current = first;
+        // The remaining time is for InitDiagnosis, if no broker answers.
+        Deadline answer = deadline.earlier(InitDiagnosis.reservedTime(settings.callTimeout()));
+        RuntimeException failure =
+                current.calls.untilAnswered(Operation.INIT, answer, current.client::initTransactions);
+        IntervalFunction backoff = IntervalFunction.ofExponentialRandomBackoff(100, 2, 0.2, 2_000);
+        Throwable lastServerError = null;
+        for (int attempt = 1; failure != null && serverError(failure) != null && !closed; attempt++) {
+            lastServerError = serverError(failure);
+            Duration pause = Duration.ofMillis(backoff.apply(attempt));
+            // Stop after the last attempt, or if the pause would leave too little time for the next one.
+            if (attempt >= settings.retry().getMaxAttempts()
+                    || answer.remaining().compareTo(pause.multipliedBy(2)) < 0) {
+                break;
+            }
+            // The client cannot be used after UNKNOWN_SERVER_ERROR. On the broker that error is often temporary.
+            LOG.warn(
+                    "{}: init failed, trying again with a new client: {}",
+                    settings.transactionalId(),
+                    String.valueOf(lastServerError));
+            listeners.retry(Operation.INIT, failure);
+            current.pause(Deadline.in(pause));
+            ProducerClose.close(current, Duration.ofSeconds(1));
+            // If connect() fails, the next attempt must not find the closed client.
+            core = null;
+            current = connect();
+            failure = current.calls.untilAnswered(Operation.INIT, answer, current.client::initTransactions);
+        }
+        if (failure == null) {
+            return current.moveTo(ProducerState.READY)
+                    ? TxnResult.success(ready)
+                    : closedMeanwhile.get();
+        }
+        TxnError error = current.failure(Operation.INIT, failure, Condition.NEW);
+        if (error.action() != Action.RETRY_CALL) {
+            current.failFatally(error.cause());
+        }
+        boolean unclear = failure instanceof TimeoutException || ProducerCore.isPlainKafkaException(failure);
+        if (unclear && current.state() != ProducerState.CLOSED) {
+            boolean timedOut = failure instanceof TimeoutException;
+            boolean afterServerError = timedOut && lastServerError != null;
+            // After a server error, the address of the coordinator is not the likely cause of a timeout.
+            InitDiagnosis diagnosis = InitDiagnosis.of(settings, deadline, timedOut && !afterServerError);
+            waitsForMarkers = diagnosis.waitsForMarkers;
+            String causes = timedOut ? InitDiagnosis.unsuitableSettings(settings) : "";
+            String earlier = afterServerError
+                    ? " Check the logs of the brokers, because an earlier attempt of this call failed with "
+                            + lastServerError
+                    : "";
+            error = ErrorBuilder.withDetail(error, causes + diagnosis.text + earlier);
+        }
+        return TxnResult.failure(error);
+    }
+
+    private static @Nullable Throwable serverError(RuntimeException failure) {
+        Throwable typed = SpecificExceptions.typed(failure);
+        if (typed instanceof UnknownServerException) {
+            return typed;
+        }
+        return typed.getCause() instanceof UnknownServerException cause ? cause : null;
+    }
+
+    private Producer<K, V> newClient(RetryClock clock) {
+        // Configured here, since the client configures only the serializers that it has created itself.
+        CheckedSerializer<K> key = new CheckedSerializer<>(keySerializer.get());
+        CheckedSerializer<V> value = null;
+        try {
+            value = new CheckedSerializer<>(valueSerializer.get());
+            key.configure(settings.properties(), true);
+            value.configure(settings.properties(), false);
+            CheckedSerializer<V> configured = value;
+            return Bootstrap.create(
+                    settings.properties(), () -> clock.newProducer(settings.clientProperties(), key, configured));
+        } catch (Throwable e) {
+            Closing.quietly(key, "key serializer");
+            Closing.quietly(value, "value serializer");
+            throw e;
+        }
+    }
+}
