@@ -5,7 +5,7 @@ import io.github.kafkatxn.internal.admin.Answers;
 import io.github.kafkatxn.internal.admin.RepeatedQuestion;
 import io.github.kafkatxn.internal.topic.HeldOffsets;
 import io.github.kafkatxn.internal.topic.PartitionEnds;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.loop.internal.PartitionPosition;
 import io.github.kafkatxn.loop.internal.PartitionPosition.Stage;
 import io.github.kafkatxn.loop.internal.SuspectRecords;

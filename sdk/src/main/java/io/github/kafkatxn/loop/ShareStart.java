@@ -2,7 +2,7 @@ package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.admin.ShareGroupCorrection;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.share.TransactionalShareConsumer;
 import io.github.kafkatxn.share.internal.ShareCapability;

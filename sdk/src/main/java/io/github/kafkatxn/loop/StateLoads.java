@@ -1,6 +1,6 @@
 package io.github.kafkatxn.loop;
 
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.loop.internal.ListenerCalls;
 import io.github.kafkatxn.result.Operation;
 import java.time.Duration;

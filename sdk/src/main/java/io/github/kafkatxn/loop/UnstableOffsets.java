@@ -5,7 +5,7 @@ import static io.github.kafkatxn.loop.internal.PartitionPosition.partitionsOf;
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.GroupQueries.Stability;
 import io.github.kafkatxn.internal.admin.RepeatedQuestion;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.loop.internal.PartitionPosition;
 import io.github.kafkatxn.loop.internal.PartitionPosition.Stage;
 import io.github.kafkatxn.loop.internal.Positions;

@@ -1,7 +1,7 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.ProducerInternals;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.config.ClientCreationException;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.TxnError;

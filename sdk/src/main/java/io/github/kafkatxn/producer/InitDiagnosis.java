@@ -5,7 +5,7 @@ import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.producer.internal.CoordinatorLookup;
 import java.time.Duration;
 import java.util.Collection;

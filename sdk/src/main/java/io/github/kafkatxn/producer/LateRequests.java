@@ -1,7 +1,7 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.ProducerInternals;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;

@@ -5,7 +5,7 @@ import io.github.kafkatxn.internal.client.RetryClock;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.config.BuilderClassLoader;
 import io.github.kafkatxn.internal.config.ClientCreationException;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;

@@ -1,6 +1,6 @@
 package io.github.kafkatxn.producer;
 
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.Operation;

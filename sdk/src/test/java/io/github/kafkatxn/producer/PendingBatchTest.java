@@ -2,7 +2,7 @@ package io.github.kafkatxn.producer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;

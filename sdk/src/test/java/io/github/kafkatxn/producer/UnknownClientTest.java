@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.internal.client.ProducerInternals;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.wire.MissingCapabilityException;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
 import io.github.kafkatxn.share.ShareAcknowledgements;

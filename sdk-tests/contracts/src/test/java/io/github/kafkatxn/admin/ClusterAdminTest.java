@@ -8,7 +8,7 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

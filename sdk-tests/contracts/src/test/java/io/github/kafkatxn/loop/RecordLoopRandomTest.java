@@ -12,7 +12,7 @@ import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.support.KafkaFixture;
 import io.github.kafkatxn.internal.group.OffsetRenewal;
 import io.github.kafkatxn.internal.group.RenewalSchedules;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.Outputs;
 import io.github.kafkatxn.processor.RejectedRecordException;

@@ -9,7 +9,7 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -11,7 +11,7 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.LoggedRequest;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.producer.Transaction;
 import java.io.IOException;
 import java.time.Duration;

@@ -7,7 +7,7 @@ import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.config.PropertyChecks;
 import io.github.kafkatxn.internal.config.Timeouts;
 import io.github.kafkatxn.internal.topic.GroupTopics;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.github.kafkatxn.jdbc;
 
 import io.github.kafkatxn.internal.failure.FullHeap;
 import io.github.kafkatxn.internal.record.RecordParts;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.jdbc.OutboxTables.Claim;
 import io.github.kafkatxn.jdbc.OutboxTables.OtherOwnerException;
 import io.github.kafkatxn.jdbc.OutboxTables.RelayRow;

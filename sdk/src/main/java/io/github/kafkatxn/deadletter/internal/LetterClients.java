@@ -6,7 +6,7 @@ import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.client.Closing;
 import io.github.kafkatxn.internal.client.Polls;
 import io.github.kafkatxn.internal.config.Bootstrap;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;

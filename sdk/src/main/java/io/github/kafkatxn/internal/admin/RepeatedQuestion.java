@@ -1,6 +1,6 @@
 package io.github.kafkatxn.internal.admin;
 
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;

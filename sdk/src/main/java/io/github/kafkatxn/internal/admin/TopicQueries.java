@@ -3,7 +3,7 @@ package io.github.kafkatxn.internal.admin;
 import static io.github.kafkatxn.internal.admin.Requests.mapOf;
 import static io.github.kafkatxn.internal.admin.Requests.until;
 
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

@@ -4,7 +4,7 @@ import static io.github.kafkatxn.internal.admin.Requests.mapOf;
 import static io.github.kafkatxn.internal.admin.Requests.until;
 
 import io.github.kafkatxn.internal.admin.Answer.Kind;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.github.kafkatxn.internal.topic;
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;

@@ -3,7 +3,7 @@ package io.github.kafkatxn.internal.topic;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.admin.OpenTransaction;
 import io.github.kafkatxn.internal.failure.WarningLimiter;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

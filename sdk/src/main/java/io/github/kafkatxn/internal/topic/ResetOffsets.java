@@ -2,7 +2,7 @@ package io.github.kafkatxn.internal.topic;
 
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.group.OffsetReset;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;

@@ -5,7 +5,7 @@ import static org.apache.kafka.common.config.TopicConfig.MIN_IN_SYNC_REPLICAS_CO
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -4,7 +4,7 @@ import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.admin.Answers;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;

@@ -3,6 +3,7 @@ package io.github.kafkatxn.internal.wire;
 import io.github.kafkatxn.internal.client.ClientCompatibility;
 import io.github.kafkatxn.internal.client.Closing;
 import io.github.kafkatxn.internal.client.ProducerMetadata;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;

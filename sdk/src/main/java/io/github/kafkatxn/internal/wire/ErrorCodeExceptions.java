@@ -1,5 +1,6 @@
 package io.github.kafkatxn.internal.wire;
 
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.internal.wire;
 
 import io.github.kafkatxn.internal.client.ProducerMetadata;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.internal.wire;
 
 import io.github.kafkatxn.internal.client.Closing;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.internal.wire;
 
+import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Set;

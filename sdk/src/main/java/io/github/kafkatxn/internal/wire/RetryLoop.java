@@ -1,5 +1,6 @@
 package io.github.kafkatxn.internal.wire;
 
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.resilience4j.core.IntervalFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;

@@ -4,7 +4,7 @@ import io.github.kafkatxn.internal.client.ProducerMetadata;
 import io.github.kafkatxn.internal.client.RenewingClient;
 import io.github.kafkatxn.internal.config.ConfigVariables;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.wire.IdleCache;
 import io.github.kafkatxn.internal.wire.RejectedPartitionsException;
 import io.github.kafkatxn.internal.wire.RetryLoop;

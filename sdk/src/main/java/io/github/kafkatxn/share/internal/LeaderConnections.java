@@ -3,7 +3,7 @@ package io.github.kafkatxn.share.internal;
 import io.github.kafkatxn.internal.client.ClientCompatibility;
 import io.github.kafkatxn.internal.client.Closing;
 import io.github.kafkatxn.internal.wire.BrokerAddresses;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;

@@ -6,7 +6,7 @@ import io.github.kafkatxn.internal.admin.Features;
 import io.github.kafkatxn.internal.admin.ShareGroupCorrection;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.config.ShellWord;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;

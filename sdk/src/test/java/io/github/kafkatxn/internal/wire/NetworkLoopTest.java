@@ -2,6 +2,7 @@ package io.github.kafkatxn.internal.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.internal.time.Deadline;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;

@@ -13,7 +13,7 @@ import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.client.ProducerMetadata;
 import io.github.kafkatxn.internal.config.ContextClassLoader;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.offsets.MisroutingProxy;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;

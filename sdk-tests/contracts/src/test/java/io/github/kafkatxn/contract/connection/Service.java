@@ -1,7 +1,7 @@
 package io.github.kafkatxn.contract.connection;
 
 import io.github.kafkatxn.contract.support.KafkaFixture;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.offsets.MisroutingProxy;
 import io.github.kafkatxn.producer.TransactionListener;
 import io.github.kafkatxn.producer.TransactionStats;

@@ -14,7 +14,7 @@ import io.github.kafkatxn.contract.support.Calls;
 import io.github.kafkatxn.contract.support.ClusterProbe;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;

@@ -12,7 +12,7 @@ import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
 import io.github.kafkatxn.contract.support.ProcessorFixture;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.processor.Processor;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

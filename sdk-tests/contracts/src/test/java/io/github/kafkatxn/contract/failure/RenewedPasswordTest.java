@@ -18,7 +18,7 @@ import io.github.kafkatxn.contract.support.ReferenceClusterTarget;
 import io.github.kafkatxn.contract.support.ShareFixture;
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.loop.LoopOutputs;
 import io.github.kafkatxn.loop.ShareOutputs;
 import io.github.kafkatxn.loop.TransactionalLoop;

@@ -9,7 +9,7 @@ import io.github.kafkatxn.cluster.ShareRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.contract.support.CapturedLog;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.loop.LoopBuilder;
 import io.github.kafkatxn.loop.ShareOutputs;
 import io.github.kafkatxn.loop.TransactionalLoop;

@@ -3,7 +3,7 @@ package io.github.kafkatxn.processor.internal.cluster;
 import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.group.TopicRecreation;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.StopSignal;

@@ -2,7 +2,7 @@ package io.github.kafkatxn.processor.internal.cluster;
 
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.failure.Causes;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.processor.internal.settings.InputTopics;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import java.time.Duration;

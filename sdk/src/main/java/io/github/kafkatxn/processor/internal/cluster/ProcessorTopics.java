@@ -8,7 +8,7 @@ import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.topic.LibraryTopic;
 import io.github.kafkatxn.internal.topic.TopicCreator;
 import io.github.kafkatxn.internal.topic.TopicRole;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.processor.internal.preflight.CheckedGroup;
 import io.github.kafkatxn.processor.internal.preflight.Needs;
 import io.github.kafkatxn.processor.internal.settings.Settings;

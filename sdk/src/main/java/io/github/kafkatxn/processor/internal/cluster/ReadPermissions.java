@@ -3,7 +3,7 @@ package io.github.kafkatxn.processor.internal.cluster;
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.admin.Answers;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.processor.internal.settings.InputTopics;
 import java.util.HashSet;
 import java.util.Set;

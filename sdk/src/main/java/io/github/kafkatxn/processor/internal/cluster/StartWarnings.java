@@ -1,7 +1,7 @@
 package io.github.kafkatxn.processor.internal.cluster;
 
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.processor.internal.preflight.CheckRun;
 import io.github.kafkatxn.processor.internal.preflight.Findings;
 import io.github.kafkatxn.processor.internal.preflight.Needs;

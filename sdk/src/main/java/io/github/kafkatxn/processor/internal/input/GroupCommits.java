@@ -4,7 +4,7 @@ import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.group.TopicRecreation;
 import io.github.kafkatxn.internal.topic.FirstStarts;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
 import io.github.kafkatxn.processor.internal.core.CommitFact;

@@ -4,7 +4,7 @@ import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.Answers;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.admin.Features;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.processor.internal.preflight.Check.AtStart;
 import java.util.Map;
 import java.util.function.BooleanSupplier;

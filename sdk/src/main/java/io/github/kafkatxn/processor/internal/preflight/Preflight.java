@@ -4,7 +4,7 @@ import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.config.ClientCreationException;
 import io.github.kafkatxn.internal.failure.Causes;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.result.PreflightProblem;
 import io.github.kafkatxn.result.PreflightProblem.Severity;
 import io.github.kafkatxn.result.internal.ErrorText;

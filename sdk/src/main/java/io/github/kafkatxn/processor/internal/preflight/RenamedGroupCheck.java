@@ -1,6 +1,6 @@
 package io.github.kafkatxn.processor.internal.preflight;
 
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.result.PreflightProblem;
 import io.github.kafkatxn.result.PreflightProblem.Severity;
 import java.util.List;

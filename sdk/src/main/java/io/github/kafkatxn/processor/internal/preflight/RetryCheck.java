@@ -8,7 +8,7 @@ import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.topic.LibraryTopic;
 import io.github.kafkatxn.internal.topic.RecordSearch;
 import io.github.kafkatxn.internal.topic.RecordSearch.Range;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

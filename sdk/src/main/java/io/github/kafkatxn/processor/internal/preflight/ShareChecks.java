@@ -7,7 +7,7 @@ import io.github.kafkatxn.internal.admin.Features;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.topic.LibraryTopic;
 import io.github.kafkatxn.internal.topic.TopicRole;
-import io.github.kafkatxn.internal.wire.Deadline;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.share.internal.ShareCapability;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.github.kafkatxn.internal.wire;
+package io.github.kafkatxn.internal.time;
 
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
