@@ -87,19 +87,44 @@ class ErrorClassifierCompletenessTest {
         ReviewedFile.named("error-decisions.txt").assertEqualTo(decisions, NEW_DECISION);
     }
 
-    /** For some errors the classifier compares the message, because the client has no exception class for them. */
+    /** For some errors the client has no exception class. {@code kafka-internals.md} lists who compares each text. */
     @Test
     void kafkaClientsStillContainsTheComparedMessages() throws Exception {
-        assertThat(constantsOf("TransactionManager"))
+        String manager = "clients/producer/internals/TransactionManager";
+        assertThat(constantsOf(manager))
                 .contains(Failure.ERROR_STATE)
                 .contains(Failure.BROKEN_STATE)
                 .contains(Failure.COMMIT_PENDING.split("commitTransaction", -1))
                 .contains("commitTransaction");
-        assertThat(constantsOf("Sender")).contains(Failure.INVALID_NEIGHBOUR);
+        assertThat(constantsOf("clients/producer/internals/Sender")).contains(Failure.INVALID_NEIGHBOUR);
+
+        // SpecificExceptions and ConfigurationAdvice
+        assertThat(constantsOf(manager + "$InitProducerIdHandler")).contains("Unexpected error in InitProducerIdResponse; ");
+        assertThat(constantsOf(manager + "$TxnOffsetCommitHandler")).contains("Unexpected error in TxnOffsetCommitResponse: ");
+        assertThat(constantsOf(manager + "$AddOffsetsToTxnHandler")).contains("Unexpected error in AddOffsetsToTxnResponse: ");
+        assertThat(constantsOf(manager + "$FindCoordinatorHandler"))
+                .contains("Could not find a coordinator with type %s with key %s due to unexpected error: %s");
+
+        // LostPartitions
+        assertThat(constantsOf("clients/consumer/internals/SubscriptionState")).contains("No current assignment for partition");
+        for (String consumer : List.of("ClassicKafkaConsumer", "AsyncKafkaConsumer")) {
+            assertThat(constantsOf("clients/consumer/internals/" + consumer))
+                    .contains("You can only check the position for partitions assigned");
+        }
+
+        // Bootstrap
+        assertThat(constantsOf("clients/ClientUtils")).contains("No resolvable bootstrap urls");
+        assertThat(constantsOf("common/security/oauthbearer/OAuthBearerLoginModule")).contains("retrieving token");
+        assertThat(constantsOf("common/security/oauthbearer/internals/secured/HttpJwtRetriever")).contains("UnretryableException");
+
+        // SendFailures of the outbox
+        assertThat(constantsOf("clients/producer/KafkaProducer"))
+                .contains("Topic %s not present in metadata", "of topic %s with partition count %d is not present in metadata")
+                .contains("max.request.size", "buffer.memory");
     }
 
-    private static String constantsOf(String internal) throws IOException {
-        String file = "/org/apache/kafka/clients/producer/internals/" + internal + ".class";
+    private static String constantsOf(String type) throws IOException {
+        String file = "/org/apache/kafka/" + type + ".class";
         try (InputStream in = requireNonNull(Errors.class.getResourceAsStream(file), file)) {
             return new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
         }

@@ -292,6 +292,31 @@ class OutboxOnH2Test {
         rejection.remove();
     }
 
+    /** The position fails too, because its transaction has failed, or because a broker rejects it. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theRelayBlamesARowThatFailsBeforeItsPosition(boolean rejectsPosition, ReferenceCluster kafka) throws Exception {
+        Outbox active = shop.outbox(shop.database);
+        shop.send(active, List.of("a"));
+        shop.valuesUntil(shop.payments, "a");
+        FaultRule rejection = rejectRecords(kafka, rejectsPosition ? shop.name : "another", Errors.INVALID_RECORD);
+        try (CapturedLog log = new CapturedLog();
+                Outbox generous = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
+                        .property("max.request.size", 5_000_000)
+                        .takeoverAfter(Duration.ofHours(1))
+                        .start()) {
+            shop.send(generous, shop.payments, List.of("x".repeat(2_000_000)), List.of());
+
+            // A later failure can replace this one in failure().
+            await().atMost(Shop.TIMEOUT).until(() -> !log.lines("Could not send the row").isEmpty());
+            assertThat(log.lines("Could not send the row").get(0))
+                    .contains("belongs to the topic " + shop.payments.name(), "Delete the row only")
+                    .doesNotContain("do not delete rows");
+        } finally {
+            rejection.remove();
+        }
+    }
+
     @Test
     void theRelayAdvisesAnAclForATopicThatItMayNotWrite(ReferenceCluster kafka) throws Exception {
         FaultRule denial = rejectRecords(kafka, shop.payments.name(), Errors.TOPIC_AUTHORIZATION_FAILED);
