@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates the client of a {@link TransactionalProducer}, initialises its transactional id, and explains why that has
- * failed. One thread at a time calls {@link #init}. Any thread may call the other methods.
+ * failed. One thread at a time calls {@link #init} and {@link #waitsForMarkers}. Any thread may call the other methods.
  */
 final class ProducerConnector<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionalProducer.class);

@@ -117,6 +117,10 @@ class ErrorClassifierCompletenessTest {
         assertThat(constantsOf("common/security/oauthbearer/OAuthBearerLoginModule")).contains("retrieving token");
         assertThat(constantsOf("common/security/oauthbearer/internals/secured/HttpJwtRetriever")).contains("UnretryableException");
 
+        // AdminOwner
+        String admin = "clients/admin/KafkaAdminClient";
+        assertThat(constantsOf(admin + "$AdminClientRunnable")).contains("AdminClient is closing");
+
         // SendFailures of the outbox
         assertThat(constantsOf("clients/producer/KafkaProducer"))
                 .contains("Topic %s not present in metadata", "of topic %s with partition count %d is not present in metadata")

@@ -292,28 +292,26 @@ class OutboxOnH2Test {
         rejection.remove();
     }
 
-    /** The position fails too, because its transaction has failed, or because a broker rejects it. */
+    /** If a broker rejects both records, either failure can be the first one. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void theRelayBlamesARowThatFailsBeforeItsPosition(boolean rejectsPosition, ReferenceCluster kafka) throws Exception {
-        Outbox active = shop.outbox(shop.database);
-        shop.send(active, List.of("a"));
+    void theAdviceOfTheRelayFitsTheRecordThatHasFailedFirst(boolean rejectsPosition, ReferenceCluster kafka) throws Exception {
+        Outbox outbox = shop.outbox(shop.database);
+        shop.send(outbox, List.of("a"));
         shop.valuesUntil(shop.payments, "a");
-        FaultRule rejection = rejectRecords(kafka, rejectsPosition ? shop.name : "another", Errors.INVALID_RECORD);
-        try (CapturedLog log = new CapturedLog();
-                Outbox generous = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
-                        .property("max.request.size", 5_000_000)
-                        .takeoverAfter(Duration.ofHours(1))
-                        .start()) {
-            shop.send(generous, shop.payments, List.of("x".repeat(2_000_000)), List.of());
+        FaultRule ofRow = rejectRecords(kafka, shop.payments.name(), Errors.INVALID_RECORD);
+        FaultRule ofPosition = rejectRecords(kafka, rejectsPosition ? shop.name : "another", Errors.INVALID_RECORD);
+        try (CapturedLog log = new CapturedLog()) {
+            shop.send(outbox, List.of("b"));
 
             // A later failure can replace this one in failure().
             await().atMost(Shop.TIMEOUT).until(() -> !log.lines("Could not send the row").isEmpty());
-            assertThat(log.lines("Could not send the row").get(0))
-                    .contains("belongs to the topic " + shop.payments.name(), "Delete the row only")
-                    .doesNotContain("do not delete rows");
+            String message = log.lines("Could not send the row").get(0);
+            boolean rowIsFirst = !rejectsPosition || message.contains("belongs to the topic " + shop.payments.name());
+            assertThat(message).contains(rowIsFirst ? "Delete the row only" : "do not delete rows");
         } finally {
-            rejection.remove();
+            ofRow.remove();
+            ofPosition.remove();
         }
     }
 

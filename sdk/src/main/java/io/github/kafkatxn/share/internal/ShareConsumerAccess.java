@@ -3,7 +3,6 @@ package io.github.kafkatxn.share.internal;
 import io.github.kafkatxn.internal.client.HeldBatches;
 import io.github.kafkatxn.share.ShareAcknowledgements;
 import io.github.kafkatxn.share.internal.strict.AcknowledgementHistory.TakenSet;
-import io.github.kafkatxn.share.internal.strict.RecordPosition;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

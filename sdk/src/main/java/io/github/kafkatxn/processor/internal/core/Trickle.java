@@ -45,9 +45,9 @@ final class Trickle {
     }
 
     /**
-     * Puts off the next poll until {@link #commitBegins}, because a transaction takes no more records. It must still
-     * flush, send its offsets and commit, and new records could not be committed before that. But if transforms are
-     * running, the lane polls at once: they need that time for the new records.
+     * A transaction takes no more records. New records could not be committed before its commit, so the next poll waits
+     * for {@link #commitBegins}, at most {@link #LONGEST_REST}. But if transforms are running, the lane polls at once:
+     * they need that time for the new records.
      */
     void filled(long now) {
         pollAt = scheduler.isIdle() ? now + LONGEST_REST : Times.AT_ONCE;
