@@ -49,7 +49,13 @@ final class ProducerConnector<K, V> {
             ProducerSettings settings,
             Supplier<? extends Serializer<? super K>> keySerializer,
             Supplier<? extends Serializer<? super V>> valueSerializer) {
-        this(settings, keySerializer, valueSerializer, new InputAdvice(), new ImplicitAborts(), new BuilderClassLoader());
+        this(
+                settings,
+                keySerializer,
+                valueSerializer,
+                new InputAdvice(),
+                new ImplicitAborts(),
+                new BuilderClassLoader());
     }
 
     private ProducerConnector(
@@ -107,7 +113,8 @@ final class ProducerConnector<K, V> {
         while (true) {
             try {
                 ProducerCore<K, V> current = core;
-                return advice.fit(classLoader.call(() -> initialise(current == null ? connect() : current, deadline, ready, closedMeanwhile)));
+                return advice.fit(classLoader.call(
+                        () -> initialise(current == null ? connect() : current, deadline, ready, closedMeanwhile)));
             } catch (RuntimeException e) {
                 if (e instanceof TimeoutException && pauseAfterUnknownHost(deadline)) {
                     continue;
@@ -190,9 +197,7 @@ final class ProducerConnector<K, V> {
             failure = current.calls.untilAnswered(Operation.INIT, answer, current.client::initTransactions);
         }
         if (failure == null) {
-            return current.moveTo(ProducerState.READY)
-                    ? TxnResult.success(ready)
-                    : closedMeanwhile.get();
+            return current.moveTo(ProducerState.READY) ? TxnResult.success(ready) : closedMeanwhile.get();
         }
         TxnError error = current.failure(Operation.INIT, failure, Condition.NEW);
         if (error.action() != Action.RETRY_CALL) {

@@ -99,14 +99,18 @@ class ErrorClassifierCompletenessTest {
         assertThat(constantsOf("clients/producer/internals/Sender")).contains(Failure.INVALID_NEIGHBOUR);
 
         // SpecificExceptions and ConfigurationAdvice
-        assertThat(constantsOf(manager + "$InitProducerIdHandler")).contains("Unexpected error in InitProducerIdResponse; ");
-        assertThat(constantsOf(manager + "$TxnOffsetCommitHandler")).contains("Unexpected error in TxnOffsetCommitResponse: ");
-        assertThat(constantsOf(manager + "$AddOffsetsToTxnHandler")).contains("Unexpected error in AddOffsetsToTxnResponse: ");
+        assertThat(constantsOf(manager + "$InitProducerIdHandler"))
+                .contains("Unexpected error in InitProducerIdResponse; ");
+        assertThat(constantsOf(manager + "$TxnOffsetCommitHandler"))
+                .contains("Unexpected error in TxnOffsetCommitResponse: ");
+        assertThat(constantsOf(manager + "$AddOffsetsToTxnHandler"))
+                .contains("Unexpected error in AddOffsetsToTxnResponse: ");
         assertThat(constantsOf(manager + "$FindCoordinatorHandler"))
                 .contains("Could not find a coordinator with type %s with key %s due to unexpected error: %s");
 
         // LostPartitions
-        assertThat(constantsOf("clients/consumer/internals/SubscriptionState")).contains("No current assignment for partition");
+        assertThat(constantsOf("clients/consumer/internals/SubscriptionState"))
+                .contains("No current assignment for partition");
         for (String consumer : List.of("ClassicKafkaConsumer", "AsyncKafkaConsumer")) {
             assertThat(constantsOf("clients/consumer/internals/" + consumer))
                     .contains("You can only check the position for partitions assigned");
@@ -114,8 +118,10 @@ class ErrorClassifierCompletenessTest {
 
         // Bootstrap
         assertThat(constantsOf("clients/ClientUtils")).contains("No resolvable bootstrap urls");
-        assertThat(constantsOf("common/security/oauthbearer/OAuthBearerLoginModule")).contains("retrieving token");
-        assertThat(constantsOf("common/security/oauthbearer/internals/secured/HttpJwtRetriever")).contains("UnretryableException");
+        assertThat(constantsOf("common/security/oauthbearer/OAuthBearerLoginModule"))
+                .contains("retrieving token");
+        assertThat(constantsOf("common/security/oauthbearer/internals/secured/HttpJwtRetriever"))
+                .contains("UnretryableException");
 
         // AdminOwner
         String admin = "clients/admin/KafkaAdminClient";
@@ -123,7 +129,9 @@ class ErrorClassifierCompletenessTest {
 
         // SendFailures of the outbox
         assertThat(constantsOf("clients/producer/KafkaProducer"))
-                .contains("Topic %s not present in metadata", "of topic %s with partition count %d is not present in metadata")
+                .contains(
+                        "Topic %s not present in metadata",
+                        "of topic %s with partition count %d is not present in metadata")
                 .contains("max.request.size", "buffer.memory");
     }
 

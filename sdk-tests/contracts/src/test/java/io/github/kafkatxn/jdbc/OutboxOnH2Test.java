@@ -295,7 +295,8 @@ class OutboxOnH2Test {
     /** If a broker rejects both records, either failure can be the first one. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void theAdviceOfTheRelayFitsTheRecordThatHasFailedFirst(boolean rejectsPosition, ReferenceCluster kafka) throws Exception {
+    void theAdviceOfTheRelayFitsTheRecordThatHasFailedFirst(boolean rejectsPosition, ReferenceCluster kafka)
+            throws Exception {
         Outbox outbox = shop.outbox(shop.database);
         shop.send(outbox, List.of("a"));
         shop.valuesUntil(shop.payments, "a");
@@ -305,7 +306,8 @@ class OutboxOnH2Test {
             shop.send(outbox, List.of("b"));
 
             // A later failure can replace this one in failure().
-            await().atMost(Shop.TIMEOUT).until(() -> !log.lines("Could not send the row").isEmpty());
+            await().atMost(Shop.TIMEOUT)
+                    .until(() -> !log.lines("Could not send the row").isEmpty());
             String message = log.lines("Could not send the row").get(0);
             boolean rowIsFirst = !rejectsPosition || message.contains("belongs to the topic " + shop.payments.name());
             assertThat(message).contains(rowIsFirst ? "Delete the row only" : "do not delete rows");

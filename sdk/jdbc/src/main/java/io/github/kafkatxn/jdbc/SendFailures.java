@@ -21,13 +21,15 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 record SendFailures(String positionTopic, String table, boolean independentTopics) {
 
     /** {@return whether the batch has one row, and Kafka rejects that row} */
-    boolean blamesRow(Transaction<?, ?> transaction, TxnError error, SortedMap<Long, ProducerRecord<byte[], byte[]>> records) {
+    boolean blamesRow(
+            Transaction<?, ?> transaction, TxnError error, SortedMap<Long, ProducerRecord<byte[], byte[]>> records) {
         return records.size() == 1
                 && isRejection(error, records.values().iterator().next())
                 && !isAboutPosition(transaction, error);
     }
 
-    KafkaException ofBatch(Transaction<?, ?> transaction, TxnError error, SortedMap<Long, ProducerRecord<byte[], byte[]>> records) {
+    KafkaException ofBatch(
+            Transaction<?, ?> transaction, TxnError error, SortedMap<Long, ProducerRecord<byte[], byte[]>> records) {
         ProducerRecord<byte[], byte[]> first = records.values().iterator().next();
         String advice = "";
         if (records.size() > 1) {

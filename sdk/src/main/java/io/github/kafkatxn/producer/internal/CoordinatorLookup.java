@@ -1,7 +1,7 @@
 package io.github.kafkatxn.producer.internal;
 
-import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.internal.time.Deadline;
+import io.github.kafkatxn.internal.wire.BrokerConnections;
 import java.util.List;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.AbstractConfig;

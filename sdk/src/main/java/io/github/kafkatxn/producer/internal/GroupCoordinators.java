@@ -1,7 +1,7 @@
 package io.github.kafkatxn.producer.internal;
 
-import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.internal.time.Deadline;
+import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.internal.wire.IdleCache;
 import java.time.Duration;
 import org.apache.kafka.common.Node;

@@ -1,8 +1,8 @@
 package io.github.kafkatxn.producer.internal;
 
 import io.github.kafkatxn.internal.config.Bootstrap;
-import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.internal.time.Deadline;
+import io.github.kafkatxn.internal.wire.BrokerConnections;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;

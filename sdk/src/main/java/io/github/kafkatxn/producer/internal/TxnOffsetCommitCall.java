@@ -1,7 +1,7 @@
 package io.github.kafkatxn.producer.internal;
 
-import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.internal.time.Deadline;
+import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.internal.wire.ErrorCodeExceptions;
 import io.github.kafkatxn.internal.wire.RejectedPartitionsException;
 import io.github.kafkatxn.internal.wire.RetryLoop;

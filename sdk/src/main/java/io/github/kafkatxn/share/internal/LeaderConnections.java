@@ -2,8 +2,8 @@ package io.github.kafkatxn.share.internal;
 
 import io.github.kafkatxn.internal.client.ClientCompatibility;
 import io.github.kafkatxn.internal.client.Closing;
-import io.github.kafkatxn.internal.wire.BrokerAddresses;
 import io.github.kafkatxn.internal.time.Deadline;
+import io.github.kafkatxn.internal.wire.BrokerAddresses;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;

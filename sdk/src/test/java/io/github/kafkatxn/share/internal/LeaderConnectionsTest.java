@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.internal.time.Deadline;
+import io.github.kafkatxn.internal.wire.BrokerConnections;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;

@@ -35,7 +35,8 @@ class BrokerTextsTest extends KafkaFixture {
         String group = unique("group");
         ClusterProbe.commitStart(probe().admin(), group, topic, 1);
 
-        try (var consumer = new KafkaShareConsumer<>(member(group), new StringDeserializer(), new StringDeserializer())) {
+        try (var consumer =
+                new KafkaShareConsumer<>(member(group), new StringDeserializer(), new StringDeserializer())) {
             consumer.subscribe(List.of(topic));
 
             assertWrongType(group, catchThrowable(() -> consumer.poll(LIMIT)));
@@ -46,7 +47,9 @@ class BrokerTextsTest extends KafkaFixture {
     void aConsumerLearnsThatItsGroupHasAnotherType() {
         String topic = probe().createTopic(unique("jobs"), 1);
         String group = unique("group");
-        get(probe().admin().alterShareGroupOffsets(group, Map.of(new TopicPartition(topic, 0), 0L)).all());
+        get(probe().admin()
+                .alterShareGroupOffsets(group, Map.of(new TopicPartition(topic, 0), 0L))
+                .all());
         Map<String, Object> properties = member(group);
         properties.put("group.protocol", "consumer");
 
@@ -62,7 +65,8 @@ class BrokerTextsTest extends KafkaFixture {
         var topic = new NewTopic(unique("topic"), 1, (short) 1)
                 .configs(Map.of("segment.ms", "0", "min.insync.replicas", "1"));
 
-        assertThatThrownBy(() -> probe().admin().createTopics(List.of(topic)).all().get())
+        assertThatThrownBy(
+                        () -> probe().admin().createTopics(List.of(topic)).all().get())
                 .cause()
                 .isInstanceOf(InvalidConfigurationException.class)
                 .hasMessageContaining("segment.ms")

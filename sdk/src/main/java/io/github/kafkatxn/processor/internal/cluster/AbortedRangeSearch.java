@@ -1,9 +1,9 @@
 package io.github.kafkatxn.processor.internal.cluster;
 
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.topic.RecordSearch;
 import io.github.kafkatxn.internal.topic.RecordSearch.Range;
-import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import java.time.Duration;

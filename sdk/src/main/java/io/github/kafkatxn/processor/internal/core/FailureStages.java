@@ -48,8 +48,9 @@ final class FailureStages {
     }
 
     /**
-     * {@return the run of {@link #transforms} for {@link #values}, and the reverse; null if there is none} The two share
-     * the total of 4n and their timed releases. So an outage that breaks both costs no more letters than one that breaks one.
+     * {@return the run of {@link #transforms} for {@link #values}, and the reverse; null if there is none} The two
+     * share the total of 4n and their timed releases. So an outage that breaks both costs no more letters than one that
+     * breaks one.
      */
     @Nullable
     FailureRun siblingRun(Stage stage) {

@@ -1,7 +1,7 @@
 package io.github.kafkatxn.processor.internal.preflight;
 
-import io.github.kafkatxn.internal.topic.DeletedOffsets;
 import io.github.kafkatxn.internal.time.Deadline;
+import io.github.kafkatxn.internal.topic.DeletedOffsets;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;

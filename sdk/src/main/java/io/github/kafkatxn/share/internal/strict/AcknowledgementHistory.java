@@ -57,9 +57,9 @@ public final class AcknowledgementHistory {
     private final Map<StrictConsumerFacts, Origin> openOrigins = new HashMap<>();
 
     /**
-     * Counts each new or changed acknowledgement, and each {@code ACCEPT}. A transaction is a pure repeat of a failed one
-     * only if this count has not changed since. A repeated {@code ACCEPT} counts, because its record may have sent its
-     * outputs twice. The number of outputs could then match, although another record has none.
+     * Counts each new or changed acknowledgement, and each {@code ACCEPT}. A transaction is a pure repeat of a failed
+     * one only if this count has not changed since. A repeated {@code ACCEPT} counts, because its record may have sent
+     * its outputs twice. The number of outputs could then match, although another record has none.
      */
     private long changes;
 

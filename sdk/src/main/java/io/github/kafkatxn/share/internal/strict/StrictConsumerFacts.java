@@ -16,7 +16,8 @@ public final class StrictConsumerFacts {
     private static final AtomicLong SEQUENCE = new AtomicLong();
 
     // Between transactions, a thread keeps only objects of the JDK, and so does not keep the class loader alive.
-    private static final ThreadLocal<List<StrictConsumerFacts>> OPEN = ThreadLocal.withInitial(CopyOnWriteArrayList::new);
+    private static final ThreadLocal<List<StrictConsumerFacts>> OPEN =
+            ThreadLocal.withInitial(CopyOnWriteArrayList::new);
     private static final ThreadLocal<AtomicLong> LAST_FAILURE = ThreadLocal.withInitial(AtomicLong::new);
 
     private final List<StrictConsumerFacts> openOfOwner = OPEN.get();
