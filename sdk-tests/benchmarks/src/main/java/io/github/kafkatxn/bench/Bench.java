@@ -22,7 +22,7 @@ final class Bench {
                                  partitions), backlog-large (records of 10 KB) and backlog-distant (a round trip of 20 ms)
                        wide      delay, broker CPU and markers at 2,000 records/s to 64 partitions, 3 minutes
                        distant   the same to 4 partitions with a round trip of 20 ms, 3 minutes
-                       fleet     delay and CPU of twelve instances at 2,000, 200 and no records/s, 12 minutes
+                       fleet     delay and CPU of twelve instances at 2,000, 200 and no records/s, 14 minutes
                        replicas  records/s and delay with three brokers and three replicas, 6 minutes; or only
                                  replicas-backlog
                        quota     records and failed transactions of the processor under a quota of bytes and one of
