@@ -209,7 +209,7 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
         Promise.PROGRESS.check(size >= world.settings.workers(), "acquires too few records for its workers", size);
         Promise.FAIR_DEAD_LETTERS.check(
                 size <= Math.max(world.settings.workers(), 2 * ledger.acquiredSinceLoss),
-                "acquires more than twice as many records as it has received since the last loss",
+                "acquires more than twice as many offsets as it has received since the last loss",
                 size);
         List<BufferedRecord> ready = new ArrayList<>();
         for (Entry entry : log.entries.values().stream()
@@ -230,7 +230,9 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
             }
         }
         if (!ready.isEmpty()) {
-            ledger.acquiredSinceLoss += ready.size();
+            // The broker counts offsets, and a marker can precede the first record.
+            long first = ready.get(0).input.offset();
+            ledger.acquiredSinceLoss += (int) (ready.get(ready.size() - 1).input.offset() - first + 2);
             ledger.hasAcquired = true;
             core.input().acquired(ready, world.now);
         }
