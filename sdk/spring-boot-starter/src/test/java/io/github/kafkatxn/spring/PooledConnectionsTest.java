@@ -10,6 +10,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -126,6 +127,14 @@ class PooledConnectionsTest {
                 .withPropertyValues("spring.application.name=shop", "kafka-txn.jdbc.create-tables=true");
     }
 
+    private static Object metaDataOf(Object connection, DatabaseMetaData real) {
+        return Proxy.newProxyInstance(
+                PooledConnectionsTest.class.getClassLoader(),
+                new Class<?>[] {DatabaseMetaData.class},
+                (proxy, method, arguments) ->
+                        method.getName().equals("getConnection") ? connection : method.invoke(real, arguments));
+    }
+
     /** Adds a network timeout to H2, which has none. */
     private final class Driver implements InvocationHandler {
         private final Connection real;
@@ -143,6 +152,13 @@ class PooledConnectionsTest {
             }
             if (name.equals("prepareStatement") && failure != null) {
                 throw failure;
+            }
+            // Like each driver, it leads to its own connection, and not to that of H2.
+            if (name.equals("unwrap")) {
+                return proxy;
+            }
+            if (name.equals("getMetaData")) {
+                return metaDataOf(proxy, real.getMetaData());
             }
             if (name.equals("setNetworkTimeout")) {
                 timeout = (int) arguments[1];
