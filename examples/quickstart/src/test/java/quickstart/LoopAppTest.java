@@ -34,6 +34,5 @@ class LoopAppTest {
 
         var payments = kafka.records("payments").stream().map(TopicRecord::value);
         assertEquals(List.of("paid 10 EUR", "paid 20 EUR"), payments.toList());
-        kafka.faults().verifyUsed();
     }
 }

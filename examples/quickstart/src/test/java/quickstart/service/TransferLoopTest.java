@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The transform of the service also runs in a loop. The guide of the loop quotes this code. */
+/** The transform of the service also runs in a loop. */
 @WithKafka
 class TransferLoopTest {
     private static final Logger LOG = LoggerFactory.getLogger(TransferLoopTest.class);

@@ -34,7 +34,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An application to copy: makes the single calls of the producer, and follows each {@link Action} with {@code abort} or
+ * An application to copy: consumes, transforms and produces, and follows each {@link Action} with {@code abort} or
  * {@code recreate()}. Its consumer stays in the group. It reports each error, also those of a recovery.
  */
 public final class ActionFollower {

@@ -36,9 +36,9 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * An application to copy: makes the single calls for a share group. Each transaction has the results of some jobs and
- * their acknowledgements. After a failure it keeps its jobs if it can, because the broker drops a record after a few
- * deliveries.
+ * An application to copy: begins and commits the transactions of a share consumer. Each transaction has the results of
+ * some jobs and their acknowledgements. After a failure it keeps its jobs if it can, because the broker drops a record
+ * after a few deliveries.
  *
  * <p>The group {@code workers} needs {@code share.auto.offset.reset=earliest} and
  * {@code share.isolation.level=read_committed}. Only the reference cluster has KIP-1289. On Apache Kafka this

@@ -8,15 +8,18 @@ import java.time.Duration;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** An application to copy: writes both records of a transfer during a web request. Safe for many threads. */
+/** Writes both records of a transfer during a web request. Safe for many threads. */
 public final class Transfers implements AutoCloseable {
     private final TransactionPool<String, String> transactions;
 
-    /**
-     * Starts the producers.
-     *
-     * @param bootstrapServers host:port pairs, separated by commas
-     */
+    public static void main(String[] args) {
+        try (var transfers = new Transfers(args.length == 0 ? "localhost:9092" : args[0])) {
+            int status = transfers.transfer("alice", "bob", "100", Duration.ofSeconds(30));
+            System.out.println("HTTP status " + status);
+        }
+    }
+
+    /** Starts 4 producers. Create one object for the whole application. */
     public Transfers(String bootstrapServers) {
         ProducerSettings settings = ProducerSettings.builder()
                 .bootstrapServers(bootstrapServers)
@@ -25,15 +28,7 @@ public final class Transfers implements AutoCloseable {
         transactions = TransactionPool.start(settings, 4, StringSerializer::new, StringSerializer::new);
     }
 
-    /**
-     * Handles a web request.
-     *
-     * @param from account that pays
-     * @param to account that receives the amount
-     * @param amount the amount
-     * @param timeout how long the request may take, such as 2 seconds
-     * @return the HTTP status
-     */
+    /** Handles a web request within the timeout, and returns its HTTP status. */
     public int transfer(String from, String to, String amount, Duration timeout) {
         BatchResult result = transactions.run(timeout, batch -> {
             batch.send(new ProducerRecord<>("debits", from, amount));

@@ -1,8 +1,6 @@
 package io.github.kafkatxn.examples;
 
-import static io.github.kafkatxn.examples.ReadmeCode.ORDERS;
-import static io.github.kafkatxn.examples.ReadmeCode.PAYMENTS;
-import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.github.kafkatxn.deadletter.DeadLetters;
 import io.github.kafkatxn.deadletter.LetterFilter;
@@ -11,7 +9,6 @@ import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.OutageException;
 import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.processor.ProcessorBuilder;
-import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.TransformResult;
 import io.github.kafkatxn.processor.TransformTester;
 import io.github.kafkatxn.processor.TransformVerdict;
@@ -28,20 +25,24 @@ class FailedRecordsGuideTest {
 
     @Test
     void theUnitTestOfTheGuidePasses() {
-        var builder = ExactlyOnceProcessor.builder("localhost:9092", "payments").on(ORDERS, (order, outputs) -> {
-            if (order.value().startsWith("-")) {
-                throw new RejectedRecordException("the amount is negative");
-            }
-            outputs.send(PAYMENTS, order.key(), "paid " + order.value());
-        });
+        try (var tester = TransformTester.of(PaymentProcessor.builder("localhost:9092"))) {
+            TransformResult paid = tester.process(PaymentProcessor.ORDERS, "bob", "200");
+            assertEquals(
+                    "paid 200", paid.outputs(PaymentProcessor.PAYMENTS).get(0).value());
+
+            TransformResult negative = tester.process(PaymentProcessor.ORDERS, "carol", "-5");
+            assertEquals(TransformVerdict.DEAD_LETTER, negative.verdict());
+        }
+    }
+
+    @Test
+    void theSettingsOfTheGuideFitTogether() {
+        var builder = PaymentProcessor.builder("localhost:9092");
         settings(builder);
 
         try (var tester = TransformTester.of(builder)) {
-            TransformResult paid = tester.process(ORDERS, "42", "100");
-            assertThat(paid.outputs(PAYMENTS).get(0).value()).isEqualTo("paid 100");
-
-            TransformResult negative = tester.process(ORDERS, "43", "-1");
-            assertThat(negative.verdict()).isEqualTo(TransformVerdict.DEAD_LETTER);
+            TransformResult negative = tester.process(PaymentProcessor.ORDERS, "carol", "-5");
+            assertEquals(TransformVerdict.DEAD_LETTER, negative.verdict()); // It skips the retry topics.
         }
     }
 
@@ -50,13 +51,13 @@ class FailedRecordsGuideTest {
 
         builder.maxAttempts(5).backoff(IntervalFunction.ofExponentialRandomBackoff(100, 2));
 
-        builder.retryTopic("payments-retry-1m", Duration.ofMinutes(1))
-                .retryTopic("payments-retry-1h", Duration.ofHours(1))
+        builder.retryTopic("payment-service-retry-1m", Duration.ofMinutes(1))
+                .retryTopic("payment-service-retry-1h", Duration.ofHours(1))
                 .countRetryMoves();
 
         builder.parallelism(20).rateLimit(100);
 
-        builder.replayTopic("payments-replays");
+        builder.replayTopic("payment-service-replays");
     }
 
     static void retryAfter(HttpResponse<?> response) {

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.examples;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
@@ -34,9 +35,11 @@ class InDoubtCommitTest {
             var transaction = producer.beginTransaction().orElseThrow();
             transaction.send(new ProducerRecord<>("payments", "42", "100 EUR"));
             FaultRule answer = kafka.faults().on(ApiKey.END_TXN).holdAnswer();
-            assertThat(transaction.commit().error().orElseThrow().action()).isEqualTo(Action.RETRY_CALL);
+            assertEquals(
+                    Action.RETRY_CALL,
+                    transaction.commit().error().orElseThrow().action());
             answer.release();
-            assertThat(transaction.commit().isSuccess()).isTrue();
+            assertTrue(transaction.commit().isSuccess());
         }
     }
 }

@@ -25,7 +25,7 @@ final class MigrationCode {
     static ExactlyOnceProcessor topicPattern() {
         Topic<String, String> tenants =
                 Topic.matching("orders-.+", Serdes::String, Serdes::String).skipMovedRecords();
-        var processor = ExactlyOnceProcessor.builder("localhost:9092", "payments")
+        var processor = ExactlyOnceProcessor.builder("localhost:9092", "payment-service")
                 .on(tenants, (order, outputs) -> outputs.send(PAYMENTS, order.topic(), toPayment(order.value())))
                 .deadLetterTopic("orders-dead")
                 .maxDeadLettersInARow(10)
@@ -33,7 +33,7 @@ final class MigrationCode {
         return processor;
     }
 
-    @KafkaListener(topics = "orders", groupId = "payments")
+    @KafkaListener(topics = "orders", groupId = "payment-service")
     void onOrder(ConsumerRecord<String, String> order) {
         template.send("payments", order.key(), toPayment(order.value()));
     }

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MissingArgumentsTest {
 
     @ParameterizedTest
-    @ValueSource(classes = {RowsToEvents.class, RowWorkers.class})
+    @ValueSource(classes = {RowsToEvents.class, RowWorkers.class, PaymentLoop.class})
     void anApplicationNamesItsArguments(Class<?> application) throws Exception {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         Process process = new ProcessBuilder(java, "-cp", System.getProperty("java.class.path"), application.getName())

@@ -5,7 +5,6 @@ import io.github.kafkatxn.metrics.TransactionMetrics;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.ShareProcessor;
-import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.producer.TransactionalProducer;
@@ -28,20 +27,6 @@ final class ReadmeCode {
 
     static final Topic<String, String> ORDERS = Topic.of("orders", Serdes::String, Serdes::String);
     static final Topic<String, String> PAYMENTS = Topic.of("payments", Serdes::String, Serdes::String);
-
-    public static void main(String[] args) {
-        try (var processor = ExactlyOnceProcessor.builder("localhost:9092", "payments")
-                .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
-                .deadLetterTopic("orders-dead")
-                .maxDeadLettersInARow(10)
-                .build()) {
-            StopReason reason = processor.run(); // until SIGTERM
-            if (!reason.isRequested()) {
-                System.err.println(reason);
-                System.exit(1);
-            }
-        }
-    }
 
     private ReadmeCode() {}
 
@@ -91,12 +76,9 @@ final class ReadmeCode {
         processor.createTopics();
     }
 
-    static ProcessorBuilder<ExactlyOnceProcessor> builder() {
-        var builder = ExactlyOnceProcessor.builder("localhost:9092", "payments")
-                .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
-                .deadLetterTopic("orders-dead")
-                .maxDeadLettersInARow(10);
-        return builder;
+    static void preflight(ExactlyOnceProcessor processor) {
+        processor.preflight(Duration.ofSeconds(10), List.of(PAYMENTS.name()));
+        processor.start();
     }
 
     static void metrics(ProcessorBuilder<?> builder, MeterRegistry registry) {

@@ -1,7 +1,9 @@
 package io.github.kafkatxn.examples;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -9,25 +11,31 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import javax.tools.ToolProvider;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** The README and the guides contain only code that compiles, and links to files and headings that exist. */
+/** The README and the guides contain only whole code that compiles, and links to files and headings that exist. */
 class ReadmeTest {
     private static final Pattern JAVA_BLOCK = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
     private static final Pattern FILE_LINK = Pattern.compile("]\\((?!http|#)([^)#]+)");
     private static final Pattern HEADING_LINK = Pattern.compile("]\\((?!http)([^)#]*#[^)]+)");
     private static final Pattern HEADING = Pattern.compile("^#+ (.*)", Pattern.MULTILINE);
+    private static final Pattern CLASS_NAME = Pattern.compile("^(?:public final )?class (\\w+)", Pattern.MULTILINE);
+    private static final Pattern COMMENT_OR_STRING = Pattern.compile("//.*|(?s:/\\*.*?\\*/)|\"(?:\\\\.|[^\"\\\\])*\"");
+    private static final Pattern INNERMOST_PAIR = Pattern.compile("\\(\\)|\\{}");
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-    private static final Path README = ROOT.resolve("README.md");
 
     /** The classes whose code the guides quote. */
     private static final Pattern CODE = Pattern.compile("(ReadmeCode|MigrationCode|InDoubtCommitTest|Transfers"
-            + "|LoopApp|ListApp|TransferService|TransferLoopTest|TransfersTest|Numbering|SingleCallsApp|ShareApp|ProcessorApp|LoopAppTest"
+            + "|PaymentService|PaymentProcessor|PaymentLoop|ListApp|Numbering"
             + "|ShareWorker|ShareWorkerMockTest|PayOrders|PayOrdersWithKafkaProducer|ProducerRecipesTest"
             + "|Bank|BookedIds|MissingOutputs|BankOnMySqlContract"
             + "|LocalKafka|OrderController|PaymentsApplication|SerdesContract|DatabaseTest"
@@ -71,6 +79,46 @@ class ReadmeTest {
 
     @ParameterizedTest
     @MethodSource("files")
+    void everyJavaBlockHasBalancedBraces(Path file) throws IOException {
+        assertThat(all(JAVA_BLOCK, file))
+                .allSatisfy(block -> assertThat(unmatchedBraces(block)).isEmpty());
+    }
+
+    @Test
+    void aBlockThatEndsOrBeginsInTheMiddleIsNotBalanced() {
+        assertThat(unmatchedBraces("while (running) {\n  call();")).isEqualTo("{");
+        assertThat(unmatchedBraces("} finally {")).isEqualTo("}{");
+        assertThat(unmatchedBraces("call(() -> { print(\"\\\"}\"); }); // {")).isEmpty();
+    }
+
+    /** A reader pastes this block into an empty project, so it has no package, and needs no other example. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "README.md",
+                "sdk/docs/producer.md",
+                "sdk/docs/processors.md",
+                "sdk/docs/loop.md",
+                "sdk/docs/pool.md",
+                "sdk-tests/README.md"
+            })
+    void theFirstJavaBlockIsAWholeFile(String page, @TempDir Path project) throws IOException {
+        String block = all(JAVA_BLOCK, ROOT.resolve(page)).get(0);
+        Matcher name = CLASS_NAME.matcher(block);
+        assertThat(name.find()).as("the block declares a class").isTrue();
+        Path file = Files.writeString(project.resolve(name.group(1) + ".java"), block);
+
+        var messages = new ByteArrayOutputStream();
+        String classPath = System.getProperty("java.class.path");
+        int status = ToolProvider.getSystemJavaCompiler()
+                .run(null, messages, messages, "-proc:none", "-cp", classPath, file.toString());
+
+        assertThat(status).as(messages.toString(UTF_8)).isZero();
+        assertThat(block).doesNotContain(ReadmeTest.class.getPackageName());
+    }
+
+    @ParameterizedTest
+    @MethodSource("files")
     void everyLinkedFileExists(Path file) throws IOException {
         assertThat(all(FILE_LINK, file))
                 .allSatisfy(link -> assertThat(file.resolveSibling(link)).exists());
@@ -90,9 +138,12 @@ class ReadmeTest {
         }
     }
 
-    @Test
-    void theReadmeShowsCode() throws IOException {
-        assertThat(all(JAVA_BLOCK, README)).isNotEmpty();
+    private static String unmatchedBraces(String code) {
+        String braces = COMMENT_OR_STRING.matcher(code).replaceAll("").replaceAll("[^(){}]", "");
+        while (INNERMOST_PAIR.matcher(braces).find()) {
+            braces = INNERMOST_PAIR.matcher(braces).replaceAll("");
+        }
+        return braces;
     }
 
     private static List<String> all(Pattern pattern, Path file) throws IOException {

@@ -31,58 +31,8 @@ import org.slf4j.LoggerFactory;
  * The settings for {@link ExactlyOnceProcessor#create} and {@link ShareProcessor#create}, which pass them to a
  * {@link ProcessorBuilder}. Immutable.
  *
- * <h2>Programs written for commit b84020d6</h2>
- *
- * <p>Compile the program again. This class, both {@code create} methods and the renamed methods exist as deprecated
- * adapters, and their Javadoc names the replacement. The list names what a program may use, how that differs, and what
- * to do. The compiler does not report the differences in bold.
- *
- * <ul>
- *   <li><strong>a {@code switch} statement on {@code Action}</strong>: There is a fifth action,
- *       {@code ABORT_AND_RESET_POSITIONS}, for offsets of a recreated topic. Add the case if you send offsets.
- *       Otherwise the transaction stays open, and the next {@code beginTransaction} fails with {@code STOP}.
- *   <li><strong>ACLs on transactional ids</strong>: A processor's ids are {@code group/instance/lane/n}, or
- *       {@code group/prefix-instance/lane/n} with {@code transactionalIdPrefix}. Allow the prefix {@code group/} before
- *       you deploy.
- *   <li><strong>{@code instance}</strong>: The new ids do not fence the old ones. Stop old instances gracefully.
- *       Otherwise their partitions wait for the transaction timeout.
- *   <li><strong>a share group without {@code deadLetterTopic}</strong>: {@code build()} throws an exception. Set a
- *       dead-letter topic.
- *   <li><strong>{@code maxRecordsPerTransaction}</strong>: It limits a poll, and a transaction can contain several
- *       polls. Use {@code commitInterval} of the builder.
- *   <li><strong>{@code pollTimeout}, {@code maxFencings}, {@code recovery}</strong>: They only log a warning. Remove
- *       the calls.
- *   <li><strong>{@code callTimeout}, {@code closeTimeout} or {@code retry} of {@code producer()}</strong>: The
- *       processor chooses them. Set {@code transaction.timeout.ms} and {@code shutdownTimeout}.
- *   <li><strong>a producer interceptor in a processor</strong>: It receives keys and values as {@code byte[]}. Move
- *       code that needs the objects into the transform.
- *   <li><strong>a transform that calls other systems</strong>: A connection error is an outage: the record waits, and
- *       does not become a dead letter. Throw {@code RejectedRecordException} for a dead letter.
- *   <li><strong>{@code ProcessorListener.onRewind}</strong>: Its positions are empty, and a failed transform does not
- *       cause it. Override {@code onTransactionRetry} and {@code onTransformRetry}.
- *   <li><strong>{@code StopReason.error()}</strong>: It does not name the failed call, or a commit in doubt. Use
- *       {@code cause()} and {@code message()}.
- *   <li><strong>{@code kafka.txn.rewinds}, {@code kafka.txn.producers.rebuilt}, {@code settlement=repeated}</strong>:
- *       The meters and the tag value have other names. Query {@code kafka.txn.transaction.retries},
- *       {@code kafka.txn.producers.recreated}, {@code settlement=committed_on_retry}.
- *   <li>{@code RecordTransform<KI, VI, KO, VO>}, {@code Outputs<K, V>}: They have other type parameters. Lambdas
- *       without declared types compile unchanged. Write {@code ProcessorSettings.Transform} and
- *       {@code ProcessorSettings.TypedOutputs}.
- *   <li>{@code FENCED}, {@code DUPLICATE_INSTANCE}, {@code REPEATED}: They are aliases, so {@code case}, {@code name()}
- *       and {@code valueOf} do not know them. Write {@code DUPLICATE_INSTANCE_NAME},
- *       {@code DUPLICATE_GROUP_INSTANCE_ID}, {@code COMMITTED_ON_RETRY}.
- *   <li>{@code new StopReason(kind, message, error)}: The third component is the cause. Pass
- *       {@code error.map(TxnError::cause)}.
- *   <li>{@code offsets} of {@code TransactionStats}: The record has no such component. Count the offsets where you send
- *       them.
- *   <li>{@code ShareAcknowledgements.Batch}: The record has another name. Write {@code AcknowledgementBatch}.
- *   <li>{@code RawBytes}: A producer passes each key and value to its serializer. Use {@code deadLetterTopic}, or a
- *       producer with {@code ByteArraySerializer}.
- *   <li>the artifact {@code kafka-txn-sdk-tests}: It has no classes. It brings the SDK, both test clusters, JUnit,
- *       AssertJ and Awaitility. Depend on {@code kafka-txn-test} or {@code kafka-txn-apache-kafka}.
- *   <li>the package {@code io.github.kafkatxn.contract}: The tests of this library are not published. Copy the classes
- *       that you need from {@code sdk-tests/contracts}.
- * </ul>
+ * <p>The reference page {@code upgrade.md} of the manual lists what differs for a program that uses this class. The
+ * compiler does not report all of those differences.
  *
  * @deprecated Use {@link ExactlyOnceProcessor#builder} or {@link ShareProcessor#builder}.
  */

@@ -37,16 +37,16 @@ public final class AgentApplication {
         };
 
         RecordHook tracing = OpenTelemetryHook.create(GlobalOpenTelemetry.get());
-        var processor = ExactlyOnceProcessor.builder(servers, "payments").hook(tracing);
-        var pool = ProducerSettings.builder().bootstrapServers(servers).hook(tracing);
+        var builder = ExactlyOnceProcessor.builder(servers, "payment-service").hook(tracing);
+        var settings = ProducerSettings.builder().bootstrapServers(servers).hook(tracing);
 
         sendInOneTrace(
-                pool.transactionalId("pool").build(),
+                settings.transactionalId("pool").build(),
                 Outbox.builder(Database.of(HookFixture.newDatabase()), servers, "outbox")
                         .hook(tracing)
                         .start());
         System.out.println(
-                processor.deadLetterTopic("dead").on(IN, transform).build().run());
+                builder.deadLetterTopic("dead").on(IN, transform).build().run());
     }
 
     private static void sendInOneTrace(ProducerSettings settings, Outbox outbox) throws Exception {

@@ -76,8 +76,8 @@ class OperatorsDayIT {
             Files.readString(Path.of("../docs/command-line.md")).replace("\r", "");
     private final Deque<MatchResult> steps =
             new ArrayDeque<>(STEP.matcher(guide).results().toList());
-    private final String group =
-            "--bootstrap-server " + kafka.bootstrapServers() + " --command-config client.properties --group payments";
+    private final String group = "--bootstrap-server " + kafka.bootstrapServers()
+            + " --command-config client.properties --group payment-service";
     private final String letters = group + " --dead-letter-topic orders-dead";
     private final StringBuilder transcript = new StringBuilder();
     private final StringBuilder expected = new StringBuilder();
@@ -94,7 +94,7 @@ class OperatorsDayIT {
                         .err())
                 .doesNotContain("horse");
         login(kafka.clientConfig("operator").get("sasl.jaas.config").toString());
-        tool("status " + group).fails(Exit.FAILED, "group payments", "ACL");
+        tool("status " + group).fails(Exit.FAILED, "group payment-service", "ACL");
         tool("letters count " + letters).fails(Exit.FAILED, "topic orders-dead", "authorization");
         grantTheAclsOfTheGuide(3);
 
@@ -176,9 +176,9 @@ class OperatorsDayIT {
     }
 
     private ExactlyOnceProcessor deploy(boolean broken) {
-        var builder = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "payments")
+        var builder = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "payment-service")
                 .deadLetterTopic("orders-dead")
-                .replayTopic("orders-replays")
+                .replayTopic("payment-service-replays")
                 .maxDeadLettersInARow(2)
                 .maxAttempts(1)
                 .on(ORDERS, (order, outputs) -> {
@@ -230,17 +230,17 @@ class OperatorsDayIT {
     }
 
     private void createTopicsAndTheAclsOfTheService() {
-        Letters.get(admin.createTopics(Stream.of("orders", "payments", "orders-dead", "orders-replays")
+        Letters.get(admin.createTopics(Stream.of("orders", "payments", "orders-dead", "payment-service-replays")
                         .map(name -> new NewTopic(name, 1, (short) 1))
                         .toList())
                 .all());
         grant(List.of(
                 acl("service", ResourceType.TOPIC, "orders", READ),
-                acl("service", ResourceType.TOPIC, "orders-replays", READ),
+                acl("service", ResourceType.TOPIC, "payment-service-replays", READ),
                 acl("service", ResourceType.TOPIC, "payments", WRITE),
                 acl("service", ResourceType.TOPIC, "orders-dead", WRITE),
-                acl("service", ResourceType.GROUP, "payments", READ),
-                acl("service", ResourceType.TRANSACTIONAL_ID, "payments/", WRITE)));
+                acl("service", ResourceType.GROUP, "payment-service", READ),
+                acl("service", ResourceType.TRANSACTIONAL_ID, "payment-service/", WRITE)));
     }
 
     /** @param column 3 for the ACLs to look, 4 for those to change */

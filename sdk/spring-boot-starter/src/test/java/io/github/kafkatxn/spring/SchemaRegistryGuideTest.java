@@ -62,7 +62,7 @@ class SchemaRegistryGuideTest {
     @BeforeEach
     void start(ReferenceCluster cluster) throws IOException {
         kafka = cluster;
-        kafka.createTopics("invoices", "paid", "invoices-retry", "invoices-replay", "invoices-dead");
+        kafka.createTopics("invoices", "paid", "billing-retry", "billing-replays", "invoices-dead");
         registry = new LoopbackRegistry(INVOICE);
     }
 
@@ -73,8 +73,8 @@ class SchemaRegistryGuideTest {
                 .clientProperty("apicurio.registry.url", registryUrl)
                 .producerProperty("apicurio.registry.auto-register", true)
                 .on(INVOICES, transform)
-                .retryTopic("invoices-retry", Duration.ofSeconds(1))
-                .replayTopic("invoices-replay")
+                .retryTopic("billing-retry", Duration.ofSeconds(1))
+                .replayTopic("billing-replays")
                 .deadLetterTopic("invoices-dead")
                 .maxDeadLettersInARow(10);
         return builder.maxAttempts(1)
@@ -113,8 +113,8 @@ class SchemaRegistryGuideTest {
         }
         List<String> inputs = values("invoices");
         assertThat(values("paid")).doesNotHaveDuplicates().isEqualTo(inputs);
-        assertThat(values("invoices-retry")).containsExactly(inputs.get(1));
-        assertThat(values("invoices-replay")).containsExactly(inputs.get(2));
+        assertThat(values("billing-retry")).containsExactly(inputs.get(1));
+        assertThat(values("billing-replays")).containsExactly(inputs.get(2));
     }
 
     @ParameterizedTest
@@ -186,9 +186,9 @@ class SchemaRegistryGuideTest {
     /** With one attempt allowed, only an outage lets the processor repeat the record. */
     private void endOutageAfterARepetition() {
         eventually(() -> attempts.get() > 1
-                || !values("invoices-retry").isEmpty()
+                || !values("billing-retry").isEmpty()
                 || !values("invoices-dead").isEmpty());
-        assertThat(kafka.records("invoices-retry")).isEmpty();
+        assertThat(kafka.records("billing-retry")).isEmpty();
         assertThat(kafka.records("invoices-dead")).isEmpty();
         registry.mode = Mode.WORKS;
     }

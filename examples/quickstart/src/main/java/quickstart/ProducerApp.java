@@ -20,10 +20,10 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Does the work of {@link LoopApp} with the single calls of the producer, in one transaction for each poll. */
-public final class SingleCallsApp {
+/** Does the work of {@link LoopApp} with a consumer and the producer, in one transaction for each poll. */
+public final class ProducerApp {
     public static void main(String[] args) throws InterruptedException {
-        Launcher.run(args, SingleCallsApp::run);
+        Launcher.run(args, ProducerApp::run);
     }
 
     static void run(String servers, String instance, BooleanSupplier running) throws InterruptedException {
