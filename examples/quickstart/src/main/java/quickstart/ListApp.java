@@ -20,10 +20,10 @@ public final class ListApp {
     static void run(String servers, String instance, BooleanSupplier running) {
         var settings = ProducerSettings.builder()
                 .bootstrapServers(servers)
-                .transactionalId("payments-" + instance)
+                .transactionalId("payment-service-" + instance)
                 .build();
         try (var loop = TransactionalLoop.builder(settings, StringSerializer::new, StringSerializer::new)
-                .consume("payments", List.of("orders"), StringDeserializer::new, StringDeserializer::new)) {
+                .consume("payment-service", List.of("orders"), StringDeserializer::new, StringDeserializer::new)) {
             while (running.getAsBoolean()) {
                 TxnResult<Committed> result = loop.transact(Duration.ofSeconds(1), (orders, outputs) -> {
                     for (var order : orders) {

@@ -21,13 +21,13 @@ public final class LoopApp {
     static void run(String servers, String instance, BooleanSupplier running) {
         var settings = ProducerSettings.builder()
                 .bootstrapServers(servers)
-                .transactionalId("payments-" + instance)
+                .transactionalId("payment-service-" + instance)
                 .build();
         try (var loop = TransactionalLoop.builder(settings)
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), "paid " + order.value()))
                 .deadLetterTopic("orders-dead")
                 .maxDeadLettersInARow(10)
-                .consume("payments")) {
+                .consume("payment-service")) {
             while (running.getAsBoolean()) {
                 loop.transact(Duration.ofSeconds(1)).error().ifPresent(error -> {
                     if (error.action() == Action.STOP) {

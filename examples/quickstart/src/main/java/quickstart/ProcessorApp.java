@@ -17,7 +17,7 @@ public final class ProcessorApp {
     }
 
     static void run(String servers, BooleanSupplier running) throws InterruptedException {
-        try (var processor = ExactlyOnceProcessor.builder(servers, "payments")
+        try (var processor = ExactlyOnceProcessor.builder(servers, "payment-service")
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), "paid " + order.value()))
                 .deadLetterTopic("orders-dead")
                 .maxDeadLettersInARow(10)

@@ -45,11 +45,11 @@ public final class ProducerApp {
             throws InterruptedException {
         var settings = ProducerSettings.builder()
                 .bootstrapServers(servers)
-                .transactionalId("payments-" + instance)
+                .transactionalId("payment-service-" + instance)
                 .build();
         Map<String, Object> properties = Map.of(
                 "bootstrap.servers", servers,
-                "group.id", "payments",
+                "group.id", "payment-service",
                 "enable.auto.commit", "false", // otherwise a failure loses records
                 "isolation.level", "read_committed",
                 "auto.offset.reset", "earliest");

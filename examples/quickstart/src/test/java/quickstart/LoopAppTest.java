@@ -26,7 +26,7 @@ class LoopAppTest {
         var running = new AtomicBoolean(true);
         var app = CompletableFuture.runAsync(() -> LoopApp.run(kafka.bootstrapServers(), "0", running::get));
         try {
-            kafka.awaitLagZero("payments", "orders");
+            kafka.awaitLagZero("payment-service", "orders");
         } finally {
             running.set(false);
             app.join();

@@ -105,10 +105,10 @@ public final class ActionFollower {
     static void payOrders(String servers, String instance, BooleanSupplier running) {
         var settings = ProducerSettings.builder()
                 .bootstrapServers(servers)
-                .transactionalId("payments-" + instance)
+                .transactionalId("payment-service-" + instance)
                 .build();
         var follower = new ActionFollower(
-                Map.of("bootstrap.servers", servers, "group.id", "payments"),
+                Map.of("bootstrap.servers", servers, "group.id", "payment-service"),
                 "orders",
                 order -> new ProducerRecord<>("payments", order.key(), "paid " + order.value()),
                 settings,

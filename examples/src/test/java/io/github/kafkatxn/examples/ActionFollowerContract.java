@@ -50,7 +50,7 @@ abstract class ActionFollowerContract {
                         payments.poll(Duration.ofMillis(100)).forEach(payment -> paid.add(payment.value()));
                         return paid.contains("paid " + order);
                     });
-                    admin.fenceProducers(List.of("payments-0")).all().get();
+                    admin.fenceProducers(List.of("payment-service-0")).all().get();
                 }
             } finally {
                 running.set(false);

@@ -10,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("exhaustive")
 class FirstExamplesTest {
+    private static final String GROUP = "payment-service";
     private static final int AFTER_SIGTERM = 143;
 
     @TempDir
@@ -62,7 +65,7 @@ class FirstExamplesTest {
         assertThat(values("credits")).containsExactly("100");
     }
 
-    private void paysOnlyTheValidOrder(Process application) throws InterruptedException {
+    private void paysOnlyTheValidOrder(Process application) throws Exception {
         kafka.produce("orders", "bob", "200");
         kafka.produce("orders", "carol", "-5");
         kafka.produce("orders", "dave", "ten");
@@ -73,13 +76,17 @@ class FirstExamplesTest {
         assertThat(values("orders-dead")).containsExactly("-5", "ten");
     }
 
-    private void processOrders(Process application) throws InterruptedException {
+    private void processOrders(Process application) throws Exception {
         try {
-            kafka.awaitLagZero("payment-service", "orders");
+            kafka.awaitLagZero(GROUP, "orders");
             application.destroy();
             assertThat(application.waitFor()).isEqualTo(AFTER_SIGTERM);
         } finally {
             application.destroyForcibly();
+        }
+        try (var admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()))) {
+            var groups = admin.describeConsumerGroups(List.of(GROUP)).all().get();
+            assertThat(groups.get(GROUP).members()).as("after a graceful stop").isEmpty();
         }
     }
 

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Counts, lists, discards and replays the dead letters of one group.
  *
  * <pre>{@code
- * DeadLetters letters = DeadLetters.builder("localhost:9092", "payments", "payments-dead-letters")
- *         .replayTopic("payments-replays")
+ * DeadLetters letters = DeadLetters.builder("localhost:9092", "payment-service", "orders-dead")
+ *         .replayTopic("payment-service-replays")
  *         .build();
  * letters.count(LetterFilter.all()).byException().forEach((cause, count) -> log.info("{}: {}", cause, count));
  * letters.replay(LetterFilter.all().exception("java.net.ConnectException"));

@@ -7,7 +7,7 @@
  *         .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
  *         .deadLetterTopic("orders-dead")
  *         .maxDeadLettersInARow(10)
- *         .consume("payments")) {
+ *         .consume("payment-service")) {
  *     while (running) {
  *         loop.transact(Duration.ofSeconds(1)).error().ifPresent(error -> log.warn(error.message()));
  *     }

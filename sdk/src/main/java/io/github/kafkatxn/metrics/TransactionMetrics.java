@@ -26,7 +26,7 @@ import org.apache.kafka.common.TopicPartition;
  * <pre>{@code
  * TransactionMetrics metrics = TransactionMetrics.create(registry);
  *
- * ExactlyOnceProcessor.builder("localhost:9092", "payments")
+ * ExactlyOnceProcessor.builder("localhost:9092", "payment-service")
  *         .listener(metrics)              // records, outages, transactions, Kafka clients
  *
  * ProducerSettings.builder()

@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <pre>{@code
  * TransactionObservations observations = TransactionObservations.create(observationRegistry);
- * ExactlyOnceProcessor.builder("localhost:9092", "payments").transactionListener(observations)
+ * ExactlyOnceProcessor.builder("localhost:9092", "payment-service").transactionListener(observations)
  * ProducerSettings.builder().listener(observations)
  * }</pre>
  *

@@ -3,7 +3,7 @@
  *
  * <pre>{@code
  * TransactionMetrics metrics = TransactionMetrics.create(meterRegistry);
- * var builder = ExactlyOnceProcessor.builder("localhost:9092", "payments").listener(metrics);
+ * var builder = ExactlyOnceProcessor.builder("localhost:9092", "payment-service").listener(metrics);
  * }</pre>
  *
  * <p>{@link io.github.kafkatxn.metrics.TransactionMetrics} lists the meters. Only this package and two classes of

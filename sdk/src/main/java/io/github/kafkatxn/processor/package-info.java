@@ -6,7 +6,7 @@
  * Topic<String, String> orders = Topic.of("orders", Serdes::String, Serdes::String);
  * Topic<String, String> payments = Topic.of("payments", Serdes::String, Serdes::String);
  *
- * ExactlyOnceProcessor processor = ExactlyOnceProcessor.builder("localhost:9092", "payments")
+ * ExactlyOnceProcessor processor = ExactlyOnceProcessor.builder("localhost:9092", "payment-service")
  *         .on(orders, (order, outputs) -> outputs.send(payments, order.key(), "paid " + order.value()))
  *         .deadLetterTopic("orders-dead")
  *         .maxDeadLettersInARow(10)

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * {@code io.opentelemetry:opentelemetry-api}.
  *
  * <pre>{@code
- * ExactlyOnceProcessor.builder("localhost:9092", "payments")
+ * ExactlyOnceProcessor.builder("localhost:9092", "payment-service")
  *         .hook(OpenTelemetryHook.create(GlobalOpenTelemetry.get()))
  * }</pre>
  *

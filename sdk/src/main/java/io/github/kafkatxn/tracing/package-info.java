@@ -3,7 +3,7 @@
  *
  * <pre>{@code
  * RecordHook tracing = OpenTelemetryHook.create(GlobalOpenTelemetry.get());
- * var builder = ExactlyOnceProcessor.builder("localhost:9092", "payments").hook(tracing);
+ * var builder = ExactlyOnceProcessor.builder("localhost:9092", "payment-service").hook(tracing);
  * }</pre>
  *
  * <p>{@link io.github.kafkatxn.tracing.OpenTelemetryHook} needs the API of OpenTelemetry, and

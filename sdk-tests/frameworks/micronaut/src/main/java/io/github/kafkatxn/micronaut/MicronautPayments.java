@@ -26,7 +26,7 @@ class MicronautPayments implements HealthIndicator {
     private final ExactlyOnceProcessor processor;
 
     MicronautPayments(@Property(name = "kafka.bootstrap.servers") String servers) {
-        processor = ExactlyOnceProcessor.builder(servers, "payments")
+        processor = ExactlyOnceProcessor.builder(servers, "payment-service")
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), "paid " + order.value()))
                 .deadLetterTopic("orders-dead")
                 .maxDeadLettersInARow(10)

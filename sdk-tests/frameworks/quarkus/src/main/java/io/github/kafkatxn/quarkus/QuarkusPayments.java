@@ -25,7 +25,7 @@ class QuarkusPayments implements HealthCheck {
     private final ExactlyOnceProcessor processor;
 
     QuarkusPayments(@ConfigProperty(name = "kafka.bootstrap.servers") String servers) {
-        processor = ExactlyOnceProcessor.builder(servers, "payments")
+        processor = ExactlyOnceProcessor.builder(servers, "payment-service")
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), "paid " + order.value()))
                 .deadLetterTopic("orders-dead")
                 .maxDeadLettersInARow(10)
