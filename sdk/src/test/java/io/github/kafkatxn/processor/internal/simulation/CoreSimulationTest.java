@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.processor.TransformOrder;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Drives the real cores of one or two lanes against a model of the brokers, with one thread, one seed and a virtual
@@ -75,6 +77,21 @@ class CoreSimulationTest {
             }
         }
         System.out.printf("%s, seeds %d to %d: %d steps%n", failure, SEED, seed - 1, steps);
+    }
+
+    /** With these seeds, a lane misses its commit without records, and then commits an offset before a marker. */
+    @ParameterizedTest
+    @ValueSource(longs = {1645, 436121726})
+    void anOffsetMayFallIfItPassesNoRecord(long seed) {
+        var shape = new World.Shape(false, World.Transform.BATCH, TransformOrder.NONE);
+        assertThat(new LaneSimulation(shape, seed).run().committedRecords()).isPositive();
+    }
+
+    /** With this seed, an operator makes a record a dead letter while its transform meets an outage. */
+    @Test
+    void aPartitionDoesNotWaitForTheOutageOfARecordThatAnOperatorHasNamed() {
+        var shape = new World.Shape(false, World.Transform.RECORD, TransformOrder.NONE);
+        assertThat(new LaneSimulation(shape, 1916).run().committedRecords()).isPositive();
     }
 
     @ParameterizedTest

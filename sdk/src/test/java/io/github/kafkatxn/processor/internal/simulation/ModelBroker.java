@@ -323,15 +323,16 @@ final class ModelBroker {
         txn.offsets.forEach((log, committed) -> {
             long offset = committed.offset();
             log.committedAt = world.now;
-            Promise.SAFE_OFFSETS.check(
-                    offset >= log.committed || log.isTruncated, "the committed offset falls", log.partition);
+            // A lane needs no proof of a commit without records, so it can commit an earlier offset after that one.
+            long from = Math.min(offset, log.processed);
+            boolean repeatsRecords = !log.entries.subMap(from, log.processed).isEmpty();
+            Promise.SAFE_OFFSETS.check(!repeatsRecords, "the committed offset falls below a record", log.partition);
             if (log.isTruncated && log.isRepeatedBy(committed)) {
                 // The lane has not noticed the truncation yet.
                 return;
             }
-            Promise.SAFE_OFFSETS.check(
-                    offset >= log.processed && offset <= log.end, "the offset is out of range", offset);
-            inputs.addAll(log.entries.subMap(log.processed, offset).values());
+            Promise.SAFE_OFFSETS.check(offset >= 0 && offset <= log.end, "the offset is out of range", offset);
+            inputs.addAll(log.entries.subMap(from, offset).values());
             setOffset(log, offset, committed.metadata());
             checkOrder(txn, log);
         });

@@ -270,7 +270,9 @@ final class SimulatedWorker {
                 && !(consequence instanceof Consequence.Unprocessed)) {
             world.refusedUntil = world.now + outage.retryAfter().toNanos();
         }
-        held.inOutage |= verdict instanceof Verdict.Outage;
+        // If an operator has named the record during this attempt, its dead letter follows at once.
+        boolean leavesAtOnce = held.unwanted && consequence instanceof Consequence.Retries;
+        held.inOutage |= verdict instanceof Verdict.Outage && !leavesAtOnce;
         held.surelyDue = consequence instanceof Consequence.Waits waits && waits.suspended()
                 ? Times.NEVER
                 : world.now + Duration.ofSeconds(2).toNanos();
