@@ -155,6 +155,21 @@ class ClientCallsTest {
         assertThat(attempts).hasValue(1);
     }
 
+    @Test
+    void anIntervalFunctionReceivesTheException() {
+        List<Throwable> received = new ArrayList<>();
+        ClientCalls calls = calls(RetryConfig.custom()
+                .intervalBiFunction((attempt, outcome) -> {
+                    received.add(outcome.getLeft());
+                    return 1L;
+                })
+                .build());
+
+        assertThat(calls.untilAnswered(Operation.COMMIT, withinSeconds(60), failingTimes(2)))
+                .isNull();
+        assertThat(received).hasSize(2).hasOnlyElementsOfType(TimeoutException.class);
+    }
+
     private ClientCalls calls(RetryConfig retry) {
         TransactionListener listener = new TransactionListener() {
             @Override
