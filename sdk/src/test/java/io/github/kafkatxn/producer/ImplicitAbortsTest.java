@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.internal.client.RetryClock;
+import io.github.kafkatxn.internal.wire.IdleCache;
 import io.github.kafkatxn.result.Action;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -57,7 +58,13 @@ class ImplicitAbortsTest {
         client.initTransactions();
         client.commitTransactionException = new KafkaException("no reason");
         var core = new ProducerCore<>(
-                settings, client, new RetryClock(), new ListenerNotifier("id", List.of()), new InputAdvice(), aborts);
+                settings,
+                client,
+                new RetryClock(),
+                new ListenerNotifier("id", List.of()),
+                new InputAdvice(),
+                aborts,
+                new IdleCache<>(Duration.ofMinutes(5)));
         core.moveTo(ProducerState.READY);
         PrintStream before = System.err;
         var log = new ByteArrayOutputStream();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.time.Deadline;
+import io.github.kafkatxn.internal.wire.IdleCache;
 import io.github.kafkatxn.internal.wire.MissingCapabilityException;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
 import io.github.kafkatxn.share.ShareAcknowledgements;
@@ -44,7 +45,8 @@ class UnknownClientTest {
                     ProducerInternals.of(client),
                     calls,
                     new LateRequests(client, Optional.empty()),
-                    listeners);
+                    listeners,
+                    new IdleCache<>(Duration.ofMinutes(5)));
             client.initTransactions();
             client.beginTransaction();
             OffsetsPath path = sender.send(

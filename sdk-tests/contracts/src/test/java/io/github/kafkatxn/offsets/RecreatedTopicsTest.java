@@ -12,6 +12,7 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
+import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.RecreatedTopicException;
@@ -19,6 +20,7 @@ import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -44,6 +46,43 @@ class RecreatedTopicsTest {
             fixture.assertAbortKeepsProducerUsable(transaction);
             fixture.commit(3, IN); // The error is returned only once, so this offset is for the new topic.
         }
+    }
+
+    /** The consumer outlives the producer, and still has its positions in the deleted topic. */
+    @Test
+    void theSuccessorOfAProducerDetectsARecreatedTopic(ReferenceCluster cluster) {
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
+            fixture.commit(5, IN, OTHER);
+            recreate(fixture);
+            // The second producer sends no offsets, so it must pass on what it has inherited.
+            try (var third =
+                    fixture.producer.recreate().orElseThrow().recreate().orElseThrow()) {
+                try (var transaction = third.beginTransaction().orElseThrow()) {
+                    assertRecreated(sendExpectingError(transaction, IN, OTHER));
+                }
+                commitOffsets(third, IN, OTHER);
+            }
+        }
+    }
+
+    @Test
+    void theSuccessorDoesNotReportARecreatedTopicAgain(ReferenceCluster cluster) {
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
+            fixture.commit(9, IN, OTHER);
+            recreate(fixture);
+            assertRecreated(sendExpectingError(fixture.begin(), IN, OTHER));
+
+            try (var successor = fixture.producer.recreate().orElseThrow()) {
+                commitOffsets(successor, IN, OTHER);
+            }
+            assertThat(fixture.committed(IN)).isEqualTo(5);
+        }
+    }
+
+    private static void commitOffsets(TransactionalProducer<String, String> producer, TopicPartition... partitions) {
+        var transaction = producer.beginTransaction().orElseThrow();
+        OffsetsFixture.send(transaction, partitions).orElseThrow();
+        transaction.commit().orElseThrow();
     }
 
     /** These are the first offsets of the producer, so only the caller knows the id of the deleted topic. */
