@@ -8,12 +8,14 @@ import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.share.TransactionalShareConsumer;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.utils.internals.AppInfoParser;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,6 +34,19 @@ class UnsupportedClientTest {
                     .satisfies(messages -> assertThat(messages.subList(0, 2)).allMatch(m -> m.contains("4.1.0")))
                     .satisfies(messages -> assertThat(messages.subList(2, 4)).allMatch(m -> m.contains("4.2.0")));
         }
+    }
+
+    /** Gradle takes the highest number, such as Confluent's 7.9.0-ccs, so a plain version changes nothing there. */
+    @Test
+    void theMessageNamesTheSameStrictVersionForGradleAsTheReference() throws Exception {
+        String strict = "\"org.apache.kafka:kafka-clients:" + AppInfoParser.getVersion() + "!!\"";
+        try (ClientLoader unsupported = ClientLoader.ofUnsupportedVersion()) {
+            assertThat(unsupported.call(Application.class, "messages"))
+                    .asInstanceOf(InstanceOfAssertFactories.list(String.class))
+                    .hasSize(4)
+                    .allSatisfy(message -> assertThat(message).contains("-ccs", strict));
+        }
+        assertThat(Path.of("../../sdk/docs/reference/versions.md")).content().contains("-ccs", strict);
     }
 
     /** In Apache Kafka 4.1 they are only a preview. */
