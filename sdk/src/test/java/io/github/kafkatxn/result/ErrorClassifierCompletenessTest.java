@@ -118,6 +118,8 @@ class ErrorClassifierCompletenessTest {
 
         // Bootstrap
         assertThat(constantsOf("clients/ClientUtils")).contains("No resolvable bootstrap urls");
+
+        // LoginErrors
         assertThat(constantsOf("common/security/oauthbearer/OAuthBearerLoginModule"))
                 .contains("retrieving token");
         assertThat(constantsOf("common/security/oauthbearer/internals/secured/HttpJwtRetriever"))
