@@ -69,15 +69,7 @@ class ShareCapabilityTest {
                 GroupMember member = fixture.member(GROUP)) {
             fixture.produce(IN, 1);
             GroupMember.Batch batch = member.pollRecords(1);
-            FaultRule withoutFeature = fixture.cluster
-                    .faults()
-                    .on(ApiKey.API_VERSIONS)
-                    .clientId("producer-" + ShareCluster.ID)
-                    .everyTime()
-                    .changeAnswer(
-                            ApiVersionsResponseData.class,
-                            answer -> answer.finalizedFeatures()
-                                    .removeIf(feature -> feature.name().equals("kip1289.draft.version")));
+            FaultRule withoutFeature = hideTheFeature(fixture);
             Transaction<String, String> transaction = fixture.begin();
 
             assertLacks(member.send(transaction, batch), "lacks the feature kip1289.draft.version");
@@ -87,6 +79,40 @@ class ShareCapabilityTest {
             transaction.commit().orElseThrow();
             assertThat(fixture.statesAfterTransaction(GROUP, IN)).isEmpty();
         }
+    }
+
+    /** A commit would accept the jobs of one leader, and commit the outputs of all. */
+    @Test
+    void ifALeaderLosesTheFeatureAfterAnotherHasAcknowledgementsTheTransactionCannotCommit() {
+        try (ShareCluster fixture = new ShareCluster();
+                GroupMember member = fixture.member(GROUP)) {
+            fixture.produce(IN, 1);
+            fixture.produce(ShareCluster.IN_1, 1);
+            GroupMember.Batch batch = member.pollRecords(2);
+            Transaction<String, String> transaction = fixture.beginWithOutputsOf(batch);
+            fixture.cluster.faults().on(ApiKey.TXN_SHARE_ACKNOWLEDGE).node(1).closeBeforeHandling();
+            fixture.whenRetried(() -> hideTheFeature(fixture));
+
+            assertThat(member.send(transaction, batch)).get().satisfies(error -> {
+                assertThat(error.action()).isEqualTo(Action.STOP);
+                assertThat(error.message()).contains("node 1 lacks");
+            });
+            assertThat(transaction.commit().isSuccess()).isFalse();
+            transaction.abort().orElseThrow();
+            assertThat(fixture.outputs()).isEmpty();
+        }
+    }
+
+    private static FaultRule hideTheFeature(ShareCluster fixture) {
+        return fixture.cluster
+                .faults()
+                .on(ApiKey.API_VERSIONS)
+                .clientId("producer-" + ShareCluster.ID)
+                .everyTime()
+                .changeAnswer(
+                        ApiVersionsResponseData.class,
+                        answer -> answer.finalizedFeatures()
+                                .removeIf(feature -> feature.name().equals("kip1289.draft.version")));
     }
 
     /** A released broker does not list API key 95, and closes the connection if a client uses it. */
