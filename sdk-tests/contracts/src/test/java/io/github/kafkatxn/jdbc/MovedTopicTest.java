@@ -3,6 +3,8 @@ package io.github.kafkatxn.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.processor.Processor;
@@ -14,9 +16,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -164,6 +168,72 @@ class MovedTopicTest {
         Shop.await(() -> processor.stopReason().isPresent() || !shop.applied().isEmpty());
         assertThat(processor.stopReason()).isEmpty();
         assertThat(applied).isTrue();
+    }
+
+    /** The marks stay for good, so each later start meets them. */
+    @Test
+    void aStartAfterAnAcceptedMoveDescribesAllTopicsOnce(ReferenceCluster kafka) throws Exception {
+        mark("old");
+        List<String> tenants =
+                IntStream.range(0, 30).mapToObj(i -> shop.name + "-tenant" + i).toList();
+        kafka.createTopics(tenants.toArray(String[]::new));
+        tenants.forEach(tenant -> kafka.produce(tenant, null, tenant));
+        // Only the check for marks asks about the idle topic as often as there are topics.
+        FaultRule described = kafka.faults()
+                .on(ApiKey.DESCRIBE_TOPIC_PARTITIONS)
+                .topic(shop.orders.name())
+                .everyTime()
+                .observe();
+
+        shop.start(withTenants().parallelism(16));
+
+        Shop.await(() -> shop.applied().size() == tenants.size());
+        assertThat(described.hits()).isBetween(1, 10);
+    }
+
+    /** The lane has examined its inputs before the mark. The mark of another topic must still stop it. */
+    @Test
+    void aMarkThatAppearsLaterStopsTheFirstRecordOfAnotherTopic(ReferenceCluster kafka) throws Exception {
+        mark("old");
+        kafka.createTopics(shop.name + "-tenant0", shop.name + "-tenant1");
+        kafka.produce(shop.name + "-tenant0", null, "a");
+        Processor processor = shop.start(withTenants());
+        shop.assertPaid("a");
+
+        storePosition(shop.orders, currentId(), 0);
+        mark(currentId());
+        kafka.produce(shop.name + "-tenant1", null, "b");
+
+        assertThat(Shop.stopMessage(processor)).contains("has moved away from the topics [" + shop.orders.name() + "]");
+        assertThat(shop.applied()).containsExactly("a");
+    }
+
+    /** An operator may accept a recreated topic as a move. The lane still knows its former id. */
+    @Test
+    void theMarkOfAnIdThatAnInputNoLongerHasStopsNothing(ReferenceCluster kafka) throws Exception {
+        mark("old");
+        kafka.createTopics(shop.name + "-tenant0", shop.name + "-tenant1");
+        kafka.produce(shop.name + "-tenant0", null, "a");
+        shop.start(withTenants());
+        shop.assertPaid("a");
+        String former = currentId();
+        shop.admin.deleteTopics(Set.of(shop.orders.name())).all().get();
+        shop.create(shop.orders, 2, Map.of());
+
+        storePosition(shop.orders, former, 0);
+        mark(former);
+        kafka.produce(shop.name + "-tenant1", null, "b");
+
+        shop.assertPaid("a", "b");
+    }
+
+    private ProcessorBuilder<?> withTenants() {
+        var tenants = Topic.matching(shop.name + "-tenant\\d+", Serdes::String, Serdes::String);
+        return processor("earliest").on(tenants, JdbcTransform.of(shop.database, shop::pay));
+    }
+
+    private void mark(String topicId) throws SQLException {
+        shop.execute("UPDATE #positions SET lock_id = -1 WHERE topic_id = '" + topicId + "'");
     }
 
     private ProcessorBuilder<?> processor(String reset) {
