@@ -15,6 +15,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The brokers delete records that a loop has in memory, while its calls to another system time out. */
 @Tag("exhaustive")
@@ -48,13 +50,41 @@ class ExpiredRecordsTest extends PromiseFixture {
             assertThat(log.lines("restart this instance"))
                     .singleElement()
                     .asString()
-                    .contains("[" + topics.partition(0) + " before offset 6]");
+                    .contains("[" + topics.partition(0) + " before offset 6]")
+                    .doesNotContain("auto.offset.reset");
         }
         isDown.set(false);
 
         topics.fed().remove("1:0000");
         assertCopied(topics);
         assertThat(events.skips()).containsExactly(new ProcessorEvents.Reset(topics.partition(1), 0, 1));
+    }
+
+    /** With these policies, a plain restart would also skip the records that the brokers still have. */
+    @ParameterizedTest
+    @ValueSource(strings = {"by_duration:PT0.001S", "latest"})
+    void theRestartThatTheWarningAdvisesSkipsOnlyTheDeletedRecords(String policy) {
+        Topics topics = withCommittedStart(topics(1));
+        feedAll(topics, 10);
+        AtomicBoolean failed = new AtomicBoolean();
+        try (CapturedLog log = new CapturedLog()) {
+            Application loop = start(copy(ApplicationKind.RECORD_LOOP, topics)
+                    .consumerProperty("auto.offset.reset", policy)
+                    .on(topics.input(), (record, outputs) -> {
+                        failed.set(true);
+                        throw new SocketTimeoutException();
+                    }));
+            whileRunning(loop, failed::get);
+            deleteBefore(topics, 0, 2);
+            whileRunning(loop, () -> !log.lines("restart this instance").isEmpty());
+
+            assertThat(log.lines("restart this instance").get(0)).contains("once with auto.offset.reset=earliest");
+            loop.close();
+        }
+        start(copy(ApplicationKind.RECORD_LOOP, topics).consumerProperty("auto.offset.reset", "earliest"));
+
+        topics.fed().removeAll(Set.of("0:0000", "0:0001"));
+        assertCopied(topics);
     }
 
     private void deleteBefore(Topics topics, int partition, long offset) {
