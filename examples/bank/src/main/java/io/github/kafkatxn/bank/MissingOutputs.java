@@ -5,18 +5,13 @@ import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
@@ -68,39 +63,11 @@ public final class MissingOutputs {
         return ByteBuffer.wrap(Objects.requireNonNull(key, "an output has no key, so its id is unknown"));
     }
 
-    /** Reads the key of each committed record. Waits for open transactions, because they can hide such records. */
     private static void readKeys(String servers, String topic, Consumer<byte[]> reader) {
-        try (var all = consumer(servers, "read_uncommitted");
-                var committed = consumer(servers, "read_committed")) {
-            List<TopicPartition> partitions = all.partitionsFor(topic).stream()
-                    .map(each -> new TopicPartition(topic, each.partition()))
-                    .toList();
-            if (partitions.isEmpty()) {
-                throw new IllegalArgumentException("the topic " + topic + " does not exist in " + servers);
+        CommittedRecords.read(servers, topic, record -> {
+            if (record.key() != null) {
+                reader.accept(record.key());
             }
-            Map<TopicPartition, Long> ends = all.endOffsets(partitions);
-            committed.assign(partitions);
-            committed.seekToBeginning(partitions);
-            while (ends.entrySet().stream().anyMatch(end -> committed.position(end.getKey()) < end.getValue())) {
-                for (var record : committed.poll(Duration.ofMillis(200))) {
-                    if (record.key() != null) {
-                        reader.accept(record.key());
-                    }
-                }
-            }
-        }
-    }
-
-    private static KafkaConsumer<byte[], byte[]> consumer(String servers, String isolation) {
-        Map<String, Object> properties = Map.of(
-                "bootstrap.servers",
-                servers,
-                "isolation.level",
-                isolation,
-                "auto.offset.reset",
-                "earliest",
-                "allow.auto.create.topics",
-                false);
-        return new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        });
     }
 }

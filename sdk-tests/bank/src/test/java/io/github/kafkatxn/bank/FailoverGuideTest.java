@@ -1,64 +1,30 @@
 package io.github.kafkatxn.bank;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import com.zaxxer.hikari.HikariDataSource;
-import io.github.kafkatxn.jdbc.Database;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.deadletter.LetterFilter;
 import io.github.kafkatxn.jdbc.JdbcTransform;
-import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
-import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.ShareProcessor;
-import io.github.kafkatxn.processor.StopReason;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.IntPredicate;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Follows the procedures of failover.md, and counts the bookings and the receipts. */
 @Tag("exhaustive")
-class FailoverGuideTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
-    private static final List<String> TABLES =
-            List.of("accounts", "booked_ids", "kafka_txn_positions", "kafka_txn_outputs");
-
-    @AutoClose
-    private final Site old = new Site();
-
-    @AutoClose
-    private final Site next = new Site();
-
-    @AutoClose
-    private final HikariDataSource pool = new HikariDataSource();
-
-    private final JdbcTemplate jdbc = new JdbcTemplate(pool);
-    private volatile boolean hasIds = true;
-    private volatile IntPredicate fails = id -> false;
-
-    @BeforeEach
-    void createTables() throws SQLException {
-        pool.setJdbcUrl("jdbc:h2:mem:" + UUID.randomUUID());
-        jdbc.execute("CREATE TABLE accounts (id INTEGER PRIMARY KEY, cents BIGINT NOT NULL)");
-        jdbc.execute("INSERT INTO accounts VALUES (1, 0), (2, 0)");
-        jdbc.execute(BookedIds.TABLE);
-        Database.of(pool).createTables();
-    }
-
+class FailoverGuideTest extends FailoverFixture {
     @Test
     void aPlannedMoveAndAMoveBackNeedNoIds() throws Exception {
         hasIds = false;
@@ -214,22 +180,47 @@ class FailoverGuideTest {
         assertThat(booked()).isEqualTo(100);
         restore();
 
-        for (Map.Entry<String, Long> offset : old.offsets().entrySet()) {
-            long position = jdbc.queryForObject(
-                    "SELECT COALESCE(MAX(next_offset), 0) FROM kafka_txn_positions WHERE topic_name = ?",
-                    Long.class,
-                    offset.getKey());
-            old.setOffset(offset.getKey(), Math.min(offset.getValue(), Math.max(0, position)));
-        }
+        steps(old).rewind();
         finish(old);
 
         assertThat(booked()).isEqualTo(100);
         assertThat(old.receipts()).containsAll(ids(0, 100)).hasSize(retriesWaitInBackup ? 155 : 150);
     }
 
+    /** Ten retries are older than the time of the rewind, and still wait. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRewindByTimeSkipsNoWaitingRetry(boolean clusterIsLost) throws Exception {
+        parkRetries(old, 0, 30);
+        finish(old);
+        parkRetries(old, 30, 130);
+        long time = now();
+        parkRetries(old, 130, 140);
+        backUp();
+        parkRetries(old, 140, 150);
+        restore();
+        Site site = clusterIsLost ? next : old;
+        if (clusterIsLost) {
+            old.mirrorTo(next);
+            old.mirrorTo(next, "retries");
+            next.setOffset("transfers", 145);
+            next.setOffset("retries", 2);
+        }
+
+        steps(site).distrust(partition -> true, time).rewind();
+        if (clusterIsLost) {
+            runStatements(stop(next));
+        }
+        finish(site);
+
+        assertApplied(ids(0, 150));
+        assertThat(site.receipts()).containsAll(ids(0, 150));
+    }
+
     @Test
     void aRewindByTimeBooksWhatANewRowHasHidden() throws Exception {
         backUp();
+        long time = now();
         old.transfer(0, 10);
         finish(old);
         restore();
@@ -237,22 +228,225 @@ class FailoverGuideTest {
         finish(old);
         assertThat(booked()).isEqualTo(1);
 
-        old.setOffset("transfers", 0);
-        runStatements(stop(old));
+        steps(old).distrust(partition -> true, time).rewind();
         finish(old);
 
-        assertThat(booked()).isEqualTo(11);
+        assertApplied(ids(0, 11));
     }
 
-    private void parkRetries(Site site, int from, int to) throws Exception {
-        fails = id -> id % 10 == 0;
-        site.transfer(from, to);
-        try (Processor processor =
-                bank(site).retryTopic("retries", Duration.ofHours(1)).build()) {
+    /** The standby lacks 120 transfers in 12 partitions, and an instance has stopped on it. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void afterAFailoverThePositionsNeedNoIdsAndNoFurtherStop(boolean ids) throws Exception {
+        hasIds = ids;
+        old.growTransfers(12);
+        old.transfer(0, 240, id -> id % 12);
+        finish(old, bank(old), "transfers");
+        backUp();
+        old.transfer(240, 360, id -> id % 12);
+        finish(old, bank(old), "transfers");
+        restore();
+        old.transfer(360, 372, id -> id % 12);
+        assertThat(stop(old)).contains("the database has lost commits");
+
+        steps(old).rewind();
+        finish(old, bank(old), "transfers");
+
+        assertApplied(ids(0, 372));
+        assertThat(old.receipts()).containsAll(ids(0, 372)).hasSize(372 + 120);
+    }
+
+    @Test
+    void aRewindByTimeBooksWhatTheSqlOfAStopHasSkipped() throws Exception {
+        old.transfer(0, 5);
+        long time = now();
+        old.transfer(5, 10);
+        finish(old);
+        backUp();
+        old.transfer(10, 20);
+        finish(old);
+        restore();
+        old.transfer(20, 21);
+        runStatements(stop(old));
+        finish(old);
+        assertThat(booked()).isEqualTo(11);
+
+        steps(old).distrust(partition -> true, time).rewind();
+        finish(old);
+
+        assertApplied(ids(0, 21));
+    }
+
+    @Test
+    void aDistrustedPartitionFirstSendsItsStoredOutputs() throws Exception {
+        backUp();
+        long time = now();
+        old.transfer(0, 10);
+        finish(old);
+        restore();
+        old.transfer(10, 11);
+        var refusal = old.kafka
+                .faults()
+                .on(ApiKey.PRODUCE)
+                .topic("receipts")
+                .everyTime()
+                .answerWith(Errors.INVALID_RECORD);
+        try (Processor processor = bank(old).build()) {
             processor.start();
-            eventually(() -> site.offsets().getOrDefault("transfers", 0L) == site.end("transfers"));
+            assertThat(processor.awaitStop(TIMEOUT)).isPresent();
         }
-        fails = id -> false;
+        refusal.remove();
+        assertThat(booked()).isEqualTo(1);
+        RestoreSteps steps = steps(old).distrust(partition -> true, time);
+
+        assertThat(steps.rewind()).containsExactly(new TopicPartition("transfers", 0));
+        finish(old);
+        assertThat(steps.rewind()).isEmpty();
+        finish(old);
+
+        assertApplied(ids(0, 11));
+        assertThat(old.receipts()).containsAll(ids(0, 11));
+    }
+
+    @Test
+    void aPartitionOfANewGroupWithoutARowReturnsToItsEarliestOffset() throws Exception {
+        hasIds = false;
+        backUp();
+        old.transfer(0, 20);
+        finish(old, bank(old), "transfers");
+        restore();
+
+        steps(old).rewind();
+        finish(old, bank(old), "transfers");
+
+        assertApplied(ids(0, 20));
+    }
+
+    /** Former code has applied 20 transfers without ids. Ten more wait at the adoption, and the backup lacks them. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aPartitionWithoutARowReturnsToTheAdoption(boolean offsetsWereKept) throws Exception {
+        hasIds = false;
+        old.transfer(0, 17);
+        long beforeTheBacklog = now();
+        old.transfer(17, 30);
+        ids(0, 20).forEach(id -> jdbc.update("INSERT INTO applied VALUES (?)", id));
+        jdbc.update("UPDATE accounts SET cents = 20 WHERE id = 2");
+        old.setOffset("transfers", 20);
+        Map<TopicPartition, Long> atAdoption = old.partitionOffsets();
+        backUp();
+        old.transfer(30, 42);
+        finish(old, bank(old), "transfers");
+        restore();
+
+        (offsetsWereKept ? steps(old).startOffsets(atAdoption) : steps(old).withoutStartOffsets(beforeTheBacklog))
+                .rewind();
+        finish(old, bank(old), "transfers");
+
+        List<String> repeated = offsetsWereKept ? List.of() : ids(17, 20);
+        assertApplied(Stream.concat(ids(0, 42).stream(), repeated.stream()).toList());
+    }
+
+    @Test
+    void aBackupFromBeforeAMoveNeedsARewindByTime() throws Exception {
+        old.transfer(0, 10);
+        finish(old);
+        backUp();
+        long time = now();
+        old.transfer(10, 20);
+        finish(old);
+        moveAsPlanned(old, next, 20, 30);
+        restore();
+
+        steps(next).withoutStartOffsets(time).rewind();
+        runStatements(stop(next));
+        finish(next);
+
+        assertApplied(ids(0, 30));
+    }
+
+    /** The cause of the six failures is corrected, so a repeated transfer would succeed. */
+    @Test
+    void discardedTransfersStayUnapplied() throws Exception {
+        // The six dead letters then lie in two entries of the state topic.
+        old.write(Stream.generate(() -> new ProducerRecord<>("transfers-dead", "other", ""))
+                .limit(4_095));
+        rejectSixAfterTheBackup();
+        restore();
+        old.letters().build().discard(LetterFilter.all());
+        rejects = id -> false;
+
+        steps(old).rewind();
+        steps(old).insertDiscardedIds();
+        finish(old);
+
+        assertApplied(IntStream.range(0, 120)
+                .filter(id -> id < 60 || id % 10 != 0)
+                .mapToObj(String::valueOf)
+                .toList());
+        assertThat(old.receipts()).doesNotContain("60", "70", "80", "90", "100", "110");
+        assertThat(old.letters().build().count(LetterFilter.all()).total()).isZero();
+    }
+
+    /**
+     * The operator has discarded 60 for good, 70 because its sender has repeated it, and one of the two dead letters of
+     * 90. The replay of 80 waits.
+     */
+    @Test
+    void replayedOpenAndRepeatedTransfersAreNotTakenForDiscardedOnes() throws Exception {
+        rejectSixAfterTheBackup();
+        old.transfer(90, 91);
+        finish(old);
+        old.letters().build().discard(keys("60", "70", "90").matching(letter -> letter.inputOffset() < 120));
+        rejects = id -> false;
+        old.transfer(70, 71);
+        finish(old);
+        old.letters().retryTopic("retries").build().replay(keys("80"));
+        restore();
+
+        steps(old).rewind();
+        steps(old).insertDiscardedIds();
+        finish(old);
+        old.letters().retryTopic("retries").build().replay(LetterFilter.all());
+        finish(old);
+
+        assertApplied(Stream.concat(ids(0, 60).stream(), ids(61, 120).stream()).toList());
+    }
+
+    @Test
+    void aReplayAfterARestoreAppliesEachTransferOnceWithIds() throws Exception {
+        rejectSixAfterTheBackup();
+        restore();
+
+        steps(old).rewind();
+        finish(old, bank(old), "transfers");
+        rejects = id -> false;
+        var replayed = old.letters().inputTopics(List.of("transfers")).build().replayToInputTopics(LetterFilter.all());
+        eventually(() -> old.kafka.records("transfers").size() == 120 + replayed.count());
+        finish(old, bank(old), "transfers");
+
+        assertThat(replayed.count()).isEqualTo(12);
+        assertApplied(ids(0, 120));
+    }
+
+    /** The backup lacks the transfers from 60 to 119. Each tenth of them becomes a dead letter. */
+    private void rejectSixAfterTheBackup() throws Exception {
+        old.transfer(0, 60);
+        finish(old, bank(old), "transfers");
+        backUp();
+        rejects = id -> id % 10 == 0;
+        old.transfer(60, 120);
+        finish(old, bank(old), "transfers");
+    }
+
+    private static LetterFilter keys(String... keys) {
+        return LetterFilter.all()
+                .matching(letter ->
+                        List.of(keys).contains(new String(letter.record().key(), UTF_8)));
+    }
+
+    private RestoreSteps steps(Site site) {
+        return new RestoreSteps(site, jdbc);
     }
 
     @Test
@@ -283,87 +477,5 @@ class FailoverGuideTest {
             eventually(() -> site.receipts().containsAll(ids(0, jobs)));
             site.kafka.awaitLagZero("workers", "transfers");
         }
-    }
-
-    private ProcessorBuilder<ExactlyOnceProcessor> bank(Site site) {
-        return bank(site, (connection, transfer, outputs) -> {
-            if (fails.test(Integer.parseInt(transfer.key()))) {
-                throw new IllegalStateException("not yet");
-            }
-            if (!hasIds) {
-                try (var forget = connection.prepareStatement("DELETE FROM booked_ids")) {
-                    forget.executeUpdate();
-                }
-            }
-            Bank.bookOnce(connection, transfer, outputs);
-        });
-    }
-
-    private ProcessorBuilder<ExactlyOnceProcessor> bank(Site site, JdbcTransform.Handler<String, Transfer> booking) {
-        return ExactlyOnceProcessor.builder(site.servers, "bank")
-                .on(Bank.TRANSFERS, JdbcTransform.of(pool, booking))
-                .consumerProperty("fetch.max.wait.ms", 20)
-                .deadLetterTopic("transfers-dead")
-                .maxAttempts(1);
-    }
-
-    /** Waiting retries are due at once. */
-    private ProcessorBuilder<ExactlyOnceProcessor> bankWithRetries(Site site) {
-        return bank(site).retryTopic("retries", Duration.ofMillis(1));
-    }
-
-    /** Runs an instance until the group has no lag. */
-    private void finish(Site site) {
-        try (Processor processor = bankWithRetries(site).build()) {
-            processor.start();
-            site.kafka.awaitLagZero("bank", "transfers", "retries");
-        }
-    }
-
-    /** {@return the message of an instance that stops before it books anything} */
-    private String stop(Site site) {
-        long before = booked();
-        try (Processor processor = bankWithRetries(site).build()) {
-            processor.start();
-            eventually(() -> processor.stopReason().isPresent() || booked() != before);
-            assertThat(booked()).as("bookings").isEqualTo(before);
-            return processor.stopReason().map(StopReason::message).orElseThrow();
-        }
-    }
-
-    private void runStatements(String message) {
-        Pattern.compile("(UPDATE|INSERT|DELETE) [^;]*")
-                .matcher(message)
-                .results()
-                .forEach(each -> jdbc.execute(each.group()));
-    }
-
-    private void backUp() {
-        TABLES.forEach(table -> jdbc.execute("CREATE TABLE saved_" + table + " AS SELECT * FROM " + table));
-    }
-
-    private void restore() {
-        for (String table : TABLES) {
-            jdbc.execute("DELETE FROM " + table);
-            jdbc.execute("INSERT INTO " + table + " SELECT * FROM saved_" + table);
-        }
-    }
-
-    private long booked() {
-        return jdbc.queryForObject("SELECT cents FROM accounts WHERE id = 2", Long.class);
-    }
-
-    private void assertBookedOnce(Site site, int transfers) {
-        assertThat(booked()).as("bookings").isEqualTo(transfers);
-        eventually(() -> site.receipts().size() >= transfers);
-        assertThat(site.receipts()).containsExactlyInAnyOrderElementsOf(ids(0, transfers));
-    }
-
-    private static List<String> ids(int from, int to) {
-        return IntStream.range(from, to).mapToObj(String::valueOf).toList();
-    }
-
-    private static void eventually(Callable<Boolean> condition) {
-        await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(20)).until(condition);
     }
 }

@@ -1,0 +1,86 @@
+package io.github.kafkatxn.bank;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * After a restore, lists the discarded dead letters of a group, which {@code DeadLetters} does not show. Changes
+ * nothing. The reference page dead-letters.md has the format of the state topic.
+ */
+public final class DiscardedLetters {
+    /** The number of offsets in one entry of the state topic. */
+    private static final int BLOCK = 4_096;
+
+    private static final Pattern BITS = Pattern.compile("replayed=[\\w-]*;discarded=([\\w-]*);");
+
+    private DiscardedLetters() {}
+
+    /** Prints the time of the failure, the key and the value of each discarded dead letter. */
+    public static void main(String[] args) throws ExecutionException, InterruptedException {
+        if (args.length != 4) {
+            System.err.println("Arguments: BOOTSTRAP_SERVERS GROUP DEAD_LETTER_TOPIC STATE_TOPIC");
+            System.exit(2);
+        }
+        for (var letter : list(args[0], args[1], args[2], args[3])) {
+            System.out.println(
+                    Instant.ofEpochMilli(letter.timestamp()) + "\t" + text(letter.key()) + "\t" + text(letter.value()));
+        }
+    }
+
+    /**
+     * {@return the discarded dead letters that the topic still has} After the rename of a group, call it for each
+     * former group too.
+     *
+     * @throws IllegalArgumentException if the state topic is missing, as before the first replay or discard
+     */
+    static List<ConsumerRecord<byte[], byte[]>> list(
+            String servers, String group, String deadLetterTopic, String stateTopic)
+            throws ExecutionException, InterruptedException {
+        String prefix = "v1/" + topicId(servers, deadLetterTopic) + "/offsets-";
+        Map<String, String> state = new HashMap<>();
+        CommittedRecords.read(servers, stateTopic, entry -> state.put(text(entry.key()), text(entry.value())));
+        List<ConsumerRecord<byte[], byte[]>> discarded = new ArrayList<>();
+        CommittedRecords.read(servers, deadLetterTopic, letter -> {
+            int bit = (int) (letter.offset() % BLOCK);
+            String key = prefix + letter.partition() + "-" + (letter.offset() - bit) + "/" + group;
+            String entry = state.get(key);
+            if (entry != null && discardedBits(key, entry).get(bit)) {
+                discarded.add(letter);
+            }
+        });
+        return discarded;
+    }
+
+    private static BitSet discardedBits(String key, String entry) {
+        Matcher bits = BITS.matcher(entry);
+        if (!bits.matches()) {
+            throw new IllegalStateException("the entry " + key + " of the state topic is damaged");
+        }
+        return BitSet.valueOf(Base64.getUrlDecoder().decode(bits.group(1)));
+    }
+
+    private static String topicId(String servers, String topic) throws ExecutionException, InterruptedException {
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", servers))) {
+            var topics = admin.describeTopics(Set.of(topic)).allTopicNames().get();
+            return topics.values().iterator().next().topicId().toString();
+        }
+    }
+
+    private static String text(byte @Nullable [] bytes) {
+        return bytes == null ? "" : new String(bytes, UTF_8);
+    }
+}

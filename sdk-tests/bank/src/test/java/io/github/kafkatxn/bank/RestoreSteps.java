@@ -1,0 +1,109 @@
+package io.github.kafkatxn.bank;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.github.kafkatxn.deadletter.LetterFilter;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** The steps of "Restore the database" in failover.md. A test supplies only the knowledge of the operator. */
+final class RestoreSteps {
+    private final Site site;
+    private final JdbcTemplate jdbc;
+    private Predicate<TopicPartition> distrusted = partition -> false;
+    private Map<TopicPartition, Long> startOffsets = Map.of();
+    private boolean knowsStart = true;
+    private long time;
+
+    /** For a group that has used its transform since the earliest offsets, and whose positions are all trusted. */
+    RestoreSteps(Site site, JdbcTemplate jdbc) {
+        this.site = site;
+        this.jdbc = jdbc;
+    }
+
+    /** The backup had applied all records of these partitions before the time. */
+    RestoreSteps distrust(Predicate<TopicPartition> partitions, long time) {
+        this.distrusted = partitions;
+        this.time = time;
+        return this;
+    }
+
+    RestoreSteps startOffsets(Map<TopicPartition, Long> offsets) {
+        this.startOffsets = offsets;
+        return this;
+    }
+
+    RestoreSteps withoutStartOffsets(long time) {
+        this.knowsStart = false;
+        this.time = time;
+        return this;
+    }
+
+    /** Steps 2 to 6. Returns the partitions that need a second round, because Kafka lacks their stored outputs. */
+    Set<TopicPartition> rewind() throws Exception {
+        Set<TopicPartition> postponed = new HashSet<>();
+        for (var each : site.partitionOffsets().entrySet()) {
+            TopicPartition partition = each.getKey();
+            long position = highestOffset("kafka_txn_positions", partition).orElse(-1L);
+            boolean trusted = position != -2 && !distrusted.test(partition);
+            if (!trusted && highestOffset("kafka_txn_outputs", partition).orElse(-1L) > each.getValue()) {
+                postponed.add(partition);
+                continue;
+            }
+            long target = trusted && position >= 0 ? position : targetWithoutPosition(partition, trusted);
+            if (target < each.getValue()) {
+                site.setOffset(partition, target);
+                if (target < position) {
+                    clearPosition(partition);
+                }
+            }
+        }
+        return postponed;
+    }
+
+    private long targetWithoutPosition(TopicPartition partition, boolean trusted) throws Exception {
+        long start = startOffsets.getOrDefault(partition, 0L);
+        if (trusted && knowsStart) {
+            return start;
+        }
+        boolean isInput = partition.topic().equals("transfers");
+        return Math.max(start, site.find(partition, isInput ? OffsetSpec.forTimestamp(time) : OffsetSpec.earliest()));
+    }
+
+    private Optional<Long> highestOffset(String table, TopicPartition partition) throws Exception {
+        return Optional.ofNullable(
+                jdbc.queryForObject("SELECT MAX(next_offset) FROM " + table + where(partition), Long.class));
+    }
+
+    private void clearPosition(TopicPartition partition) throws Exception {
+        jdbc.execute("DELETE FROM kafka_txn_outputs" + where(partition));
+        jdbc.execute("UPDATE kafka_txn_positions SET next_offset = -2" + where(partition));
+    }
+
+    private String where(TopicPartition partition) throws Exception {
+        return " WHERE group_id = 'bank' AND topic_id = '" + site.topicId(partition.topic()) + "' AND partition_id = "
+                + partition.partition();
+    }
+
+    /** Step 7. A receipt or an open dead letter shows that the operator has discarded only a copy of a message. */
+    void insertDiscardedIds() throws Exception {
+        Set<String> wanted = new HashSet<>(site.receipts());
+        site.letters().build().visit(LetterFilter.all(), open -> {
+            wanted.add(new String(open.record().key(), UTF_8));
+            return true;
+        });
+        for (var letter : DiscardedLetters.list(site.servers, "bank", "transfers-dead", "transfers-dead-state")) {
+            String id = new String(letter.key(), UTF_8);
+            if (!wanted.contains(id)) {
+                jdbc.update(
+                        "INSERT INTO booked_ids (id, content) VALUES (?, ?)", id, new String(letter.value(), UTF_8));
+            }
+        }
+    }
+}
