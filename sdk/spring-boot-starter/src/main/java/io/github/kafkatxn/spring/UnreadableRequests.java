@@ -1,8 +1,6 @@
 package io.github.kafkatxn.spring;
 
 import java.util.Map;
-import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.actuate.endpoint.web.PathMappedEndpoints;
 import org.springframework.http.ResponseEntity;
 import org.springframework.http.converter.HttpMessageNotReadableException;
 import org.springframework.web.bind.annotation.ControllerAdvice;
@@ -18,19 +16,15 @@ import org.springframework.web.context.request.WebRequest;
 final class UnreadableRequests {
     private static final String ROUTE = "org.springframework.web.servlet.HandlerMapping.bestMatchingPattern";
 
-    private final ObjectProvider<StrictRequests> endpoints;
-    private final ObjectProvider<PathMappedEndpoints> paths;
+    private final WriteRoutes routes;
 
-    UnreadableRequests(ObjectProvider<StrictRequests> endpoints, ObjectProvider<PathMappedEndpoints> paths) {
-        this.endpoints = endpoints;
-        this.paths = paths;
+    UnreadableRequests(WriteRoutes routes) {
+        this.routes = routes;
     }
 
     @ExceptionHandler
     ResponseEntity<Map<String, String>> explain(HttpMessageNotReadableException exception, WebRequest request) {
-        String route = request.getAttribute(ROUTE, RequestAttributes.SCOPE_REQUEST) + "/";
-        PathMappedEndpoints mapped = paths.getIfUnique();
-        if (mapped == null || endpoints.stream().noneMatch(each -> route.startsWith(mapped.getPath(each.id()) + "/"))) {
+        if (!routes.contains(request.getAttribute(ROUTE, RequestAttributes.SCOPE_REQUEST))) {
             throw exception; // Spring then continues as if this method did not exist.
         }
         return ResponseEntity.badRequest()
