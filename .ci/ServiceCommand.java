@@ -8,7 +8,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
-/** Runs the command for the service as the README prints it. The working directory is a copy of the quickstart. */
+/** Runs the command for a service as its README prints it. The working directory is a copy of the named example. */
 class ServiceCommand {
     private static final Path LOG = Path.of("service.log");
     private static final String ORDER = "{\"from\": \"A-1\", \"to\": \"B-1\", \"cents\": 100}";
@@ -21,27 +21,41 @@ class ServiceCommand {
                 .orElseThrow();
         var settings = ClusterSettings.builder().nodeProperty("auto.create.topics.enable", false);
         try (var kafka = ReferenceCluster.start(settings.build())) {
-            kafka.createTopics("orders", "debits");
-            kafka.produce("orders", "order-1", ORDER);
-            String properties = "bootstrap.servers=" + kafka.bootstrapServers() + "\nmonitoring.port=0\n"
-                    + "monitoring.token=" + TOKEN + "\n";
-            Files.writeString(Path.of("service.properties"), properties, StandardOpenOption.APPEND);
-            Process service = start(command);
-            try {
-                awaitOutput(service, "ERROR: .*topic credits does not exist"); // the preflight check
-                awaitOutput(service, "WARN.* org.apache.kafka.*credits");
-                awaitOutput(service, "WARN.* io.github.kafkatxn(?!.*preflight).*\\R.*topic credits does not exist");
-                kafka.createTopics("credits");
-                awaitCreditsAndStop(service, kafka, 1);
-
-                kafka.produce("orders", "order-2", ORDER);
-                service = start(command + " an-instance-name");
-                awaitCreditsAndStop(service, kafka, 2);
-            } finally {
-                service.destroyForcibly();
+            switch (args[0]) {
+                case "quickstart" -> quickstart(command, kafka);
+                case "spring-boot" -> springBoot(command, kafka);
+                default -> throw new IllegalArgumentException(args[0] + " must be quickstart or spring-boot");
             }
+        } finally {
+            ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly);
         }
-        System.out.println("The service has named its missing topic, booked the orders, and stopped.");
+    }
+
+    private static void quickstart(String command, ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("orders", "debits");
+        kafka.produce("orders", "order-1", ORDER);
+        String properties = "bootstrap.servers=" + kafka.bootstrapServers() + "\nmonitoring.port=0\n"
+                + "monitoring.token=" + TOKEN + "\n";
+        Files.writeString(Path.of("service.properties"), properties, StandardOpenOption.APPEND);
+        Process service = start(command);
+        awaitOutput(service, "ERROR: .*topic credits does not exist"); // the preflight check
+        awaitOutput(service, "WARN.* org.apache.kafka.*credits");
+        awaitOutput(service, "WARN.* io.github.kafkatxn(?!.*preflight).*\\R.*topic credits does not exist");
+        kafka.createTopics("credits");
+        awaitRecordsAndStop(service, kafka, "credits", 1);
+
+        kafka.produce("orders", "order-2", ORDER);
+        awaitRecordsAndStop(start(command + " an-instance-name"), kafka, "credits", 2);
+        System.out.println("The service has named its missing topic, processed the orders, and stopped.");
+    }
+
+    private static void springBoot(String command, ReferenceCluster kafka) throws Exception {
+        kafka.createTopics("orders", "payments", "notifications");
+        kafka.produce("orders", "order-1", "{\"customer\": \"ada\", \"cents\": 250}");
+        Process service = start(command.replaceFirst("(?<=bootstrap-servers=)\\S+", kafka.bootstrapServers())
+                + " --server.port=0 --management.server.port=0");
+        awaitRecordsAndStop(service, kafka, "payments", 1);
+        System.out.println("The service has paid the order, and stopped.");
     }
 
     private static Process start(String command) throws Exception {
@@ -51,11 +65,12 @@ class ServiceCommand {
                 .start();
     }
 
-    private static void awaitCreditsAndStop(Process service, ReferenceCluster kafka, int credits) throws Exception {
-        await(service, () -> kafka.records("credits").size() >= credits, "has not booked the order");
+    private static void awaitRecordsAndStop(Process service, ReferenceCluster kafka, String topic, int count)
+            throws Exception {
+        await(service, () -> kafka.records(topic).size() >= count, "has not processed the order");
         service.destroy();
         require(service.waitFor(1, TimeUnit.MINUTES), "has not ended after SIGTERM");
-        require(kafka.records("credits").size() == credits, "has booked an order twice");
+        require(kafka.records(topic).size() == count, "has processed an order twice");
         require(!output().contains(TOKEN), "has printed its token");
     }
 

@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.MDC;
 import org.springframework.boot.SpringApplication;
@@ -27,7 +26,6 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 
 /** Follows one order through the running application. The only exporter is in memory. */
-@Tag("exhaustive")
 class PaymentsTraceTest {
     private final InMemorySpanExporter exporter = InMemorySpanExporter.create();
     private final AtomicReference<Map<String, String>> logContext = new AtomicReference<>();

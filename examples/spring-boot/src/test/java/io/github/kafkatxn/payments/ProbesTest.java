@@ -16,20 +16,20 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import org.apache.kafka.common.protocol.Errors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.SpringApplication;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 
 /** The health, and the answers to the probes of {@code deploy/kubernetes.yaml}. */
 @WithKafka
-@Tag("exhaustive")
 class ProbesTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     @Test
     void onlyAFailedProcessorFailsTheLiveness(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("payments", "notifications", "orders-dead", "payments-replays");
-        try (var application = PaymentsContract.start("--spring.kafka.bootstrap-servers=" + kafka.bootstrapServers())) {
+        try (var application = start(kafka)) {
             assertProbes(application, State.STARTING, 200, 503);
 
             kafka.createTopics("orders");
@@ -50,7 +50,7 @@ class ProbesTest {
         kafka.createTopics("orders:3", "payments", "notifications");
         kafka.produce("orders", "A", "{\"cents\":250}");
         kafka.produce("orders", "A", order);
-        try (var application = PaymentsContract.start("--spring.kafka.bootstrap-servers=" + kafka.bootstrapServers())) {
+        try (var application = start(kafka)) {
             kafka.awaitLagZero("payments", "orders");
             assertThat(kafka.records("orders-dead")).hasSize(1);
             assertThat(kafka.records("payments")).hasSize(1);
@@ -71,6 +71,16 @@ class ProbesTest {
             assertThat(health(application, "").statusCode()).isEqualTo(503);
             assertProbes(application, State.RUNNING, 200, 200);
         }
+    }
+
+    private static ConfigurableApplicationContext start(ReferenceCluster kafka) {
+        return SpringApplication.run(
+                PaymentsApplication.class,
+                "--spring.kafka.bootstrap-servers=" + kafka.bootstrapServers(),
+                "--server.port=0",
+                "--management.server.port=0",
+                "--spring.kafka.consumer.fetch-max-wait=50ms",
+                "--spring.kafka.consumer.heartbeat-interval=200ms");
     }
 
     private static void assertProbes(ApplicationContext application, State state, int liveness, int readiness)

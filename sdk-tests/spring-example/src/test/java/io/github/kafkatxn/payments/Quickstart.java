@@ -29,7 +29,7 @@ import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Compiles and starts the service of the quickstart, which is no module of this build. */
 final class Quickstart implements AutoCloseable {
-    private static final Path SOURCES = Path.of("../quickstart/src/main/java/quickstart/service");
+    private static final Path SOURCES = Path.of("../../examples/quickstart/src/main/java/quickstart/service");
 
     private final URLClassLoader loader;
 

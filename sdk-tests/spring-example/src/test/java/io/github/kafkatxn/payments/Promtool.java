@@ -14,7 +14,7 @@ import org.yaml.snakeyaml.Yaml;
 
 /** Evaluates the alert rules for the instances of one service. Names of alerts lack their prefix KafkaTxn. */
 record Promtool(Path folder) {
-    static final Path RULES = Path.of("deploy", "alerts.yaml").toAbsolutePath();
+    static final Path RULES = PaymentsContract.DEPLOY.resolve("alerts.yaml").toAbsolutePath();
 
     static boolean isInstalled() {
         return Stream.of(System.getenv("PATH").split(File.pathSeparator))

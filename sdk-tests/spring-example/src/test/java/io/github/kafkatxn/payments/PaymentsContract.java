@@ -55,6 +55,8 @@ import org.yaml.snakeyaml.Yaml;
 /** Uses the running application over HTTP, and compares it with the files in {@code deploy}. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class PaymentsContract {
+    static final Path DEPLOY = Path.of("../../examples/spring-boot/deploy");
+
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     @AutoClose
@@ -241,7 +243,7 @@ abstract class PaymentsContract {
     @ParameterizedTest
     @ValueSource(strings = {"alerts.yaml", "dashboard.json"})
     void theApplicationHasAllMetricsAndLabelsOfTheQueries(String file) throws Exception {
-        String queries = Files.readString(Path.of("deploy", file)).replace("\\\"", "\"");
+        String queries = Files.readString(DEPLOY.resolve(file)).replace("\\\"", "\"");
         // This application has no outbox. OutboxTest of the starter checks that gauge.
         Pattern selector = Pattern.compile("(?:by \\(([^)]*)\\) [(a-z]+)?(kafka_(?!txn_outbox)\\w+)(?:\\{([^}]*)})?");
 
@@ -277,7 +279,7 @@ abstract class PaymentsContract {
                 .create();
         List<JsonElement> documents = new ArrayList<>();
         new Yaml()
-                .loadAll(Files.readString(Path.of("deploy/kubernetes.yaml")))
+                .loadAll(Files.readString(DEPLOY.resolve("kubernetes.yaml")))
                 .forEach(document -> documents.add(gson.toJsonTree(document)));
         assertThat(documents).hasSize(3);
 
@@ -300,7 +302,7 @@ abstract class PaymentsContract {
         }
     }
 
-    static ConfigurableApplicationContext start(String... arguments) {
+    private static ConfigurableApplicationContext start(String... arguments) {
         Stream<String> forTests = Stream.of(
                 "--server.port=0",
                 "--management.server.port=0",
