@@ -5,7 +5,12 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Comma-separated values. A quoted field can contain separators, line breaks and doubled quotes. */
+/**
+ * Comma-separated values. A quoted field can contain separators, line breaks and doubled quotes.
+ *
+ * <p>Libraries read some typed rows differently. Jackson and FastCSV do not accept both a space before a quoted field
+ * and text after it. Commons CSV does, but then it drops the wide spaces that indent a Japanese cell.
+ */
 public final class Csv {
     private static final Pattern NEEDS_QUOTES = Pattern.compile("[,\"\\n]");
 

@@ -1,10 +1,15 @@
 package io.github.kafkatxn.examples;
 
+import java.io.StringWriter;
 import java.util.List;
 import java.util.regex.Pattern;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
 
 /** Writes rows as JSON objects. */
 final class Json {
+    private static final JsonFactory JACKSON = new JsonFactory();
     private static final Pattern NUMBER = Pattern.compile("-?(0|[1-9]\\d{0,14})(\\.\\d{1,15})?");
     private static final Pattern CONTROL = Pattern.compile("[\\p{Cntrl}&&[^\\t\\n]]");
 
@@ -18,14 +23,16 @@ final class Json {
      */
     static String object(List<String> columns, List<String> fields) {
         requireFieldForEachColumn(columns, fields);
-        StringBuilder json = new StringBuilder("{");
-        for (int i = 0; i < fields.size(); i++) {
-            json.append(i == 0 ? "" : ",");
-            text(json, columns.get(i));
-            json.append(':');
-            value(json, fields.get(i));
+        StringWriter object = new StringWriter();
+        try (JsonGenerator json = JACKSON.createGenerator(ObjectWriteContext.empty(), object)) {
+            json.writeStartObject();
+            for (int i = 0; i < fields.size(); i++) {
+                json.writeName(requireText(columns.get(i)));
+                writeValue(json, fields.get(i));
+            }
+            json.writeEndObject();
         }
-        return json.append('}').toString();
+        return object.toString();
     }
 
     static void requireFieldForEachColumn(List<String> columns, List<String> fields) {
@@ -34,30 +41,20 @@ final class Json {
         }
     }
 
-    private static void value(StringBuilder json, String field) {
+    private static void writeValue(JsonGenerator json, String field) {
         if (field.isEmpty()) {
-            json.append("null");
+            json.writeNull();
         } else if (NUMBER.matcher(field).matches()) {
-            json.append(field);
+            json.writeNumber(field);
         } else {
-            text(json, field);
+            json.writeString(requireText(field));
         }
     }
 
-    private static void text(StringBuilder json, String text) {
-        if (CONTROL.matcher(text).find()) {
+    private static String requireText(String field) {
+        if (CONTROL.matcher(field).find()) {
             throw new IllegalArgumentException("a field contains a control character");
         }
-        json.append('"');
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            switch (c) {
-                case '"', '\\' -> json.append('\\').append(c);
-                case '\t' -> json.append("\\t");
-                case '\n' -> json.append("\\n");
-                default -> json.append(c);
-            }
-        }
-        json.append('"');
+        return field;
     }
 }

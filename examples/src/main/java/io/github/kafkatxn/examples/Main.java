@@ -31,7 +31,7 @@ public final class Main {
         try {
             arguments = Arguments.parse(args);
             if (arguments.help()) {
-                out.print(Arguments.USAGE);
+                out.print(Arguments.usage());
                 return 0;
             }
             rows = Rows.read(arguments.input());

@@ -24,6 +24,16 @@ class CsvTest {
     }
 
     @Test
+    void aQuotedFieldMayHaveSpacesBeforeItAndTextAfterIt() {
+        assertThat(Csv.fields("1, \"a,b\",\"Big\" Joe")).containsExactly("1", "a,b", "Big Joe");
+    }
+
+    @Test
+    void aWideSpaceIsText() {
+        assertThat(Csv.fields("1,\u3000a")).containsExactly("1", "\u3000a");
+    }
+
+    @Test
     void anOpenQuoteIsRefused() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Csv.fields("a,\"b"))

@@ -1,44 +1,28 @@
 package io.github.kafkatxn.examples.demo;
 
 import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.TypeConversionException;
 
 /** The arguments of the demo. */
+@Command(
+        header = "Runs an exactly-once application in several processes, makes processes and brokers fail, and counts"
+                + " the outputs.%n",
+        synopsisHeading = "",
+        customSynopsis = "mvn -q -pl examples -am compile exec:java [-Dexec.args=\"[loop|share] OPTIONS\"]%n",
+        footer = "%nExit status: 0 if every row came out as guaranteed, 1 if not, 2 if an argument is wrong.",
+        sortOptions = false,
+        usageHelpWidth = 120)
 public final class Arguments {
-    /** The output of {@code --help}. */
-    public static final String USAGE = """
-            Runs an exactly-once application in several processes, makes processes and brokers fail, and counts the outputs.
-
-            mvn -q -pl examples -am compile exec:java [-Dexec.args="[loop|share] OPTIONS"]
-
-              loop                          use a RecordLoop instead of a processor. Its broken version has a wrong serde
-              share                         use a share group (KIP-932): three instances share two partitions. They use
-                                            KIP-1289 on the reference cluster, and a ledger topic on other brokers
-
-              --input FILE                  the rows to process, in UTF-8 or Windows-1252: a .csv file with column names
-                                            in its first line, or any other text with one row a line. Commas, semicolons,
-                                            tabs or bars may separate the fields. The demo reads the rows again and
-                                            again. Default: 10,000 wildlife strike reports (FAA)
-              --rate N                      rows per second during the faults, 100 to 100000. Default 1000
-              --seconds S                   how long to run at full speed after the faults, 0 to 600. Default 5
-              --kafka reference|apache      start the reference cluster in this process, or Apache Kafka in child
-                                            processes. Default reference
-              --brokers N                   how many brokers to start, 1 to 3. Default 3
-              --bootstrap-servers HOST:PORT[,HOST:PORT...]
-                                            use an existing cluster. The demo creates topics with unique names, deletes
-                                            them at the end, and does not stop any broker
-              --keep                        do not delete the topics
-              --help                        print this text
-
-            Exit status: 0 if every row came out as guaranteed, 1 if not, 2 if an argument is wrong.
-            """;
-
     private static final int MAX_PORT = 65_535;
 
     /** The kind of cluster to start. */
@@ -49,18 +33,69 @@ public final class Arguments {
         APACHE
     }
 
-    private final Mode application;
-    private @Nullable String bootstrapServers;
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "loop|share",
+            description = {
+                "loop: use a RecordLoop instead of a processor. Its broken version has a wrong serde",
+                "share: use a share group (KIP-932), in which three instances share two partitions. They use KIP-1289 on"
+                        + " the reference cluster, and a ledger topic on other brokers"
+            })
+    private @Nullable String application;
+
+    @Option(
+            names = "--input",
+            paramLabel = "FILE",
+            description =
+                    "the rows to process, in UTF-8 or Windows-1252: a .csv file with column names in its first line, or"
+                            + " any other text with one row a line. Commas, semicolons, tabs or bars may separate the fields."
+                            + " The demo reads the rows again and again. Default: 10,000 wildlife strike reports (FAA)")
     private @Nullable Path input;
-    private Kafka kafka = Kafka.REFERENCE;
-    private int brokers = 3;
+
+    @Option(
+            names = "--rate",
+            paramLabel = "N",
+            description = "rows per second during the faults, 100 to 100000. Default 1000")
     private int rate = 1_000;
+
+    @Option(
+            names = "--seconds",
+            paramLabel = "S",
+            description = "how long to run at full speed after the faults, 0 to 600. Default 5")
     private int seconds = 5;
+
+    @Option(
+            names = "--kafka",
+            paramLabel = "reference|apache",
+            description =
+                    "start the reference cluster in this process, or Apache Kafka in child processes. Default reference")
+    private Kafka kafka = Kafka.REFERENCE;
+
+    @Option(names = "--brokers", paramLabel = "N", description = "how many brokers to start, 1 to 3. Default 3")
+    private int brokers = 3;
+
+    @Option(
+            names = "--bootstrap-servers",
+            paramLabel = "HOST:PORT[,HOST:PORT...]",
+            description =
+                    "use an existing cluster. The demo creates topics with unique names, deletes them at the end, and does"
+                            + " not stop any broker")
+    private @Nullable String bootstrapServers;
+
+    @Option(names = "--keep", arity = "0", description = "do not delete the topics")
     private boolean keep;
+
+    @Option(
+            names = {"-h", "--help"},
+            arity = "0",
+            description = "print this text")
     private boolean help;
 
-    private Arguments(Mode application) {
-        this.application = application;
+    private Arguments() {}
+
+    /** {@return the output of {@code --help}} */
+    public static String usage() {
+        return new CommandLine(new Arguments()).getUsageMessage(Ansi.OFF);
     }
 
     /**
@@ -68,105 +103,72 @@ public final class Arguments {
      *
      * @param args the words of the command line
      * @return the parsed arguments
-     * @throws IllegalArgumentException if one is wrong; the message names it and the allowed values
+     * @throws IllegalArgumentException if one is wrong; the message names it
      */
     public static Arguments parse(String... args) {
-        Deque<String> left = new ArrayDeque<>(List.of(args));
-        Arguments parsed = new Arguments(application(left));
-        Set<String> given = new HashSet<>();
-        while (!left.isEmpty()) {
-            String option = nextOption(left);
-            given.add(option);
-            parsed.read(option, left);
-        }
-        for (String start : List.of("--kafka", "--brokers")) {
-            if (parsed.bootstrapServers != null && given.contains(start)) {
-                throw new IllegalArgumentException(start
-                        + " starts a cluster, --bootstrap-servers uses an existing one: remove one of these options");
-            }
-        }
-        if (parsed.bootstrapServers == null && parsed.keep) {
-            throw new IllegalArgumentException(
-                    "--keep needs --bootstrap-servers: the demo stops the brokers it starts");
+        Arguments parsed = new Arguments();
+        try {
+            parsed.check(new CommandLine(parsed)
+                    .setExpandAtFiles(false)
+                    .setOverwrittenOptionsAllowed(true)
+                    .registerConverter(Kafka.class, Arguments::parseKafka)
+                    .parseArgs(args));
+        } catch (ParameterException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
         }
         return parsed;
     }
 
-    /** Removes the first word if it names an application. */
-    private static Mode application(Deque<String> left) {
-        String first = left.peekFirst();
-        if (!"loop".equals(first) && !"share".equals(first)) {
-            return Mode.CONSUMER_GROUP;
+    private void check(ParseResult given) {
+        if (application != null) {
+            require(
+                    List.of("loop", "share").contains(application)
+                            && given.originalArgs().indexOf(application) == 0,
+                    "unknown argument " + application);
         }
-        return left.removeFirst().equals("loop") ? Mode.LOOP : Mode.SHARE_GROUP;
-    }
-
-    /** Removes the next option. If it has the form {@code --option=value}, its value becomes the next word. */
-    private static String nextOption(Deque<String> left) {
-        String first = left.removeFirst();
-        int equals = first.indexOf('=');
-        if (!first.startsWith("--") || equals < 0) {
-            return first;
+        requireRange("--rate", rate, 100, 100_000);
+        requireRange("--seconds", seconds, 0, 600);
+        requireRange("--brokers", brokers, 1, 3);
+        if (bootstrapServers == null) {
+            require(!keep, "--keep needs --bootstrap-servers: the demo stops the brokers it starts");
+            return;
         }
-        left.addFirst(first.substring(equals + 1));
-        return first.substring(0, equals);
-    }
-
-    private void read(String option, Deque<String> left) {
-        switch (option) {
-            case "--bootstrap-servers" -> bootstrapServers = servers(value(option, left));
-            case "--kafka" -> kafka = kafka(value(option, left));
-            case "--brokers" -> brokers = number(option, value(option, left), 1, 3);
-            case "--input" -> input = Path.of(value(option, left));
-            case "--rate" -> rate = number(option, value(option, left), 100, 100_000);
-            case "--seconds" -> seconds = number(option, value(option, left), 0, 600);
-            case "--keep" -> keep = true;
-            case "--help", "-h" -> help = true;
-            default -> throw new IllegalArgumentException("unknown argument " + option);
+        checkServers(bootstrapServers);
+        for (String start : List.of("--kafka", "--brokers")) {
+            require(
+                    !given.hasMatchedOption(start),
+                    start + " starts a cluster, --bootstrap-servers uses an existing one: remove one of these options");
         }
     }
 
-    private static String value(String option, Deque<String> left) {
-        if (left.isEmpty() || left.getFirst().startsWith("--")) {
-            throw new IllegalArgumentException(option + " needs a value");
+    private static void checkServers(String servers) {
+        String option = "--bootstrap-servers " + servers;
+        for (String server : servers.split(",", -1)) {
+            require(server.matches("\\S+:\\d{1,5}"), option + " must have the form HOST:PORT[,HOST:PORT...]");
+            int port = Integer.parseInt(server.substring(server.lastIndexOf(':') + 1));
+            require(port >= 1 && port <= MAX_PORT, option + ": the port " + port + " must be from 1 to " + MAX_PORT);
         }
-        return left.removeFirst();
     }
 
-    private static int number(String option, String value, int from, int to) {
-        if (value.matches("\\d{1,9}")) {
-            int number = Integer.parseInt(value);
-            if (number >= from && number <= to) {
-                return number;
-            }
-        }
-        throw new IllegalArgumentException(option + " " + value + " must be a number from " + from + " to " + to);
-    }
-
-    private static Kafka kafka(String value) {
+    private static Kafka parseKafka(String value) {
         return switch (value) {
             case "reference" -> Kafka.REFERENCE;
             case "apache" -> Kafka.APACHE;
-            default -> throw new IllegalArgumentException("--kafka " + value + " must be reference or apache");
+            default -> throw new TypeConversionException(value + " must be reference or apache");
         };
     }
 
-    private static String servers(String value) {
-        for (String server : value.split(",", -1)) {
-            if (!server.matches("\\S+:\\d{1,5}")) {
-                throw new IllegalArgumentException(
-                        "--bootstrap-servers " + value + " must have the form HOST:PORT[,HOST:PORT...]");
-            }
-            int port = Integer.parseInt(server.substring(server.lastIndexOf(':') + 1));
-            if (port < 1 || port > MAX_PORT) {
-                throw new IllegalArgumentException(
-                        "--bootstrap-servers " + value + ": the port " + port + " must be from 1 to " + MAX_PORT);
-            }
-        }
-        return value;
+    private static void requireRange(String option, int value, int from, int to) {
+        require(value >= from && value <= to, option + " " + value + " must be a number from " + from + " to " + to);
     }
 
-    /** {@return whether to print {@link #USAGE} only} */
+    private static void require(boolean condition, String otherwise) {
+        if (!condition) {
+            throw new IllegalArgumentException(otherwise);
+        }
+    }
+
+    /** {@return whether to print {@link #usage()} only} */
     public boolean help() {
         return help;
     }
@@ -177,12 +179,15 @@ public final class Arguments {
     }
 
     Mode mode() {
+        if (!share()) {
+            return application == null ? Mode.CONSUMER_GROUP : Mode.LOOP;
+        }
         boolean hasKip1289 = bootstrapServers == null && kafka == Kafka.REFERENCE;
-        return share() && !hasKip1289 ? Mode.SHARE_GROUP_WITH_LEDGER : application;
+        return hasKip1289 ? Mode.SHARE_GROUP : Mode.SHARE_GROUP_WITH_LEDGER;
     }
 
     boolean share() {
-        return application.isShareGroup();
+        return "share".equals(application);
     }
 
     Optional<String> bootstrapServers() {

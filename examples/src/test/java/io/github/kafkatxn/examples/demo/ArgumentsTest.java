@@ -35,7 +35,7 @@ class ArgumentsTest {
     @Test
     void loopComesFirstAndNeedsNoLedger() {
         assertThat(Arguments.parse("loop", "--kafka=apache").mode()).isEqualTo(Mode.LOOP);
-        rejected("unknown argument share", "loop", "share");
+        rejected("Unmatched argument at index 1: 'share'", "loop", "share");
     }
 
     @Test
@@ -57,13 +57,23 @@ class ArgumentsTest {
     }
 
     @Test
+    void theLastValueOfAnOptionCounts() {
+        assertThat(Arguments.parse("--rate=200", "--rate=300").rate()).isEqualTo(300);
+    }
+
+    @Test
+    void aFileNameMayBeginWithAnAtSign() {
+        assertThat(Arguments.parse("--input", "@pom.xml").input()).contains(Path.of("@pom.xml"));
+    }
+
+    @Test
     void theMessageNamesTheWrongArgument() {
-        rejected("unknown argument --broker", "--broker", "1");
-        rejected("--input needs a value", "--input");
-        rejected("--input needs a value", "--input", "--keep");
+        rejected("Unknown option: '--broker'", "--broker", "1");
+        rejected("Missing required parameter for option '--input'", "--input");
+        rejected("Expected parameter for option '--input'", "--input", "--keep");
         rejected("--brokers 0 must be a number from 1 to 3", "--brokers", "0");
-        rejected("--brokers three must be a number from 1 to 3", "--brokers", "three");
-        rejected("--kafka real must be reference or apache", "--kafka=real");
+        rejected("'--brokers': 'three' is not an int", "--brokers", "three");
+        rejected("'--kafka': real must be reference or apache", "--kafka=real");
         rejected("--kafka starts a cluster", "--kafka", "apache", "--bootstrap-servers", "a:1");
         rejected("--bootstrap-servers localhost must have the form HOST:PORT", "--bootstrap-servers", "localhost");
         rejected("--bootstrap-servers a:1, must have the form HOST:PORT", "--bootstrap-servers", "a:1,");
