@@ -1,30 +1,30 @@
 package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.client.SharedHeap;
+import io.github.kafkatxn.internal.config.ClientFactory;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.topic.PollLimit;
 import io.github.kafkatxn.loop.internal.Positions;
-import java.util.Map;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * How one form of the loop reads a consumer group.
  *
- * @param consumers creates a consumer with the given properties
+ * @param consumers creates a consumer with the given settings
  * @param pollLimit null if the consumer has the deserializers of the application
  * @param heap the loop's part of the heap
  */
 record GroupReading<K, V>(
-        Function<Map<String, Object>, Consumer<K, V>> consumers,
+        Function<ClientSettings, Consumer<K, V>> consumers,
         @Nullable PollLimit pollLimit,
         Positions.Repeat repeat,
         LongSupplier heap) {
 
-    static <K, V> GroupReading<K, V> ofObjects(Function<Map<String, Object>, Consumer<K, V>> consumers) {
+    static <K, V> GroupReading<K, V> ofObjects(Function<ClientSettings, Consumer<K, V>> consumers) {
         return new GroupReading<>(consumers, null, Positions.Repeat.FROM_BROKER, () -> SharedHeap.part(1));
     }
 
@@ -32,8 +32,8 @@ record GroupReading<K, V>(
     static GroupReading<byte[], byte[]> ofBytes(LoopConsumerSettings input, LongSupplier heap) {
         PollLimit limit = new PollLimit(input.maxPollRecords(), input.properties());
         return new GroupReading<>(
-                properties -> {
-                    Consumer<byte[], byte[]> consumer = new KafkaConsumer<>(properties, limit.keys(), limit.values());
+                settings -> {
+                    Consumer<byte[], byte[]> consumer = ClientFactory.consumer(settings, limit.keys(), limit.values());
                     limit.attach(consumer, ConsumerConfig.DEFAULT_MAX_POLL_RECORDS);
                     return consumer;
                 },

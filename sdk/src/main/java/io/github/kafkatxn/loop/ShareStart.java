@@ -51,7 +51,7 @@ final class ShareStart {
         }
         topics.refresh();
         TransactionalShareConsumer<byte[], byte[]> consumer = settings.create(() -> TransactionalShareConsumer.create(
-                settings.properties(), new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+                settings.client().forBuilder(), new ByteArrayDeserializer(), new ByteArrayDeserializer()));
         ShareConsumerAccess.releaseCorruptBatches(consumer);
         try {
             // This call fails if kafka-clients has unknown internals.

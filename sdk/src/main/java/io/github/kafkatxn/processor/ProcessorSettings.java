@@ -2,6 +2,7 @@ package io.github.kafkatxn.processor;
 
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionListener;
+import io.github.kafkatxn.producer.internal.ProducerAccess;
 import io.github.resilience4j.retry.RetryConfig;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -153,7 +154,7 @@ public final class ProcessorSettings {
         ProcessorBuilder<P> processor =
                 kind.apply("", groupId).instance(instance).lanes(concurrency);
         consumerProperties.forEach(processor::consumerProperty);
-        Map<String, Object> producerProperties = new HashMap<>(producer.properties());
+        Map<String, Object> producerProperties = ProducerAccess.client(producer).forBuilder();
         producerProperties.remove(ProducerConfig.TRANSACTIONAL_ID_CONFIG);
         producerProperties.forEach(processor::producerProperty);
         deadLetterTopic().ifPresent(processor::deadLetterTopic);

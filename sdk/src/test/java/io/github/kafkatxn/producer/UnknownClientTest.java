@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.internal.client.ProducerInternals;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.wire.IdleCache;
 import io.github.kafkatxn.internal.wire.MissingCapabilityException;
@@ -71,7 +72,11 @@ class UnknownClientTest {
                 new StringDeserializer(),
                 new StringDeserializer())) {
             ShareAcknowledgementsSender sender = new ShareAcknowledgementsSender(
-                    Optional.empty(), settings().properties(), "id", settings().maxBlock(), retry -> {});
+                    Optional.empty(),
+                    ClientSettings.of(settings().properties()),
+                    "id",
+                    settings().maxBlock(),
+                    retry -> {});
             ShareAcknowledgements acknowledgements =
                     consumer.acknowledgementsForTransaction().orElseThrow();
 

@@ -8,6 +8,7 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.List;
@@ -34,7 +35,8 @@ class ClusterAdminTest {
             ReferenceCluster.start(ClusterSettings.builder().nodes(3).build());
 
     @AutoClose
-    private final ClusterAdmin admin = ClusterAdmin.open(Map.of("bootstrap.servers", kafka.bootstrapServers()));
+    private final ClusterAdmin admin =
+            ClusterAdmin.open(ClientSettings.of(Map.of("bootstrap.servers", kafka.bootstrapServers())));
 
     private final Deadline deadline = Deadline.in(Duration.ofSeconds(60));
 

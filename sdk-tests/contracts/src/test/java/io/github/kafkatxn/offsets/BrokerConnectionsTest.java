@@ -8,6 +8,7 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import java.time.Duration;
@@ -133,7 +134,7 @@ class BrokerConnectionsTest {
         Map<String, Object> all = new HashMap<>(properties);
         all.put("bootstrap.servers", cluster.bootstrapServers());
         all.put("transactional.id", "id");
-        BrokerConnections connections = BrokerConnections.open(BrokerConnections.config(all));
+        BrokerConnections connections = BrokerConnections.open(BrokerConnections.config(ClientSettings.of(all)));
         try {
             test.accept(connections);
         } finally {

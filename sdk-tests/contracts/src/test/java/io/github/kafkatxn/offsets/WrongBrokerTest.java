@@ -10,6 +10,7 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.LoggedRequest;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.producer.Transaction;
@@ -126,8 +127,8 @@ class WrongBrokerTest {
     }
 
     private static BrokerConnections open(String servers) {
-        return BrokerConnections.open(
-                BrokerConnections.config(Map.of("bootstrap.servers", servers, "transactional.id", "id")));
+        return BrokerConnections.open(BrokerConnections.config(
+                ClientSettings.of(Map.of("bootstrap.servers", servers, "transactional.id", "id"))));
     }
 
     private static MetadataResponse metadata(BrokerConnections connections, @Nullable Node node) {

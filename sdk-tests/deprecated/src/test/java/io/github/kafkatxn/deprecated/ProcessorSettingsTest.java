@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.junit.WithKafka;
@@ -13,6 +14,9 @@ import io.github.kafkatxn.processor.ProcessorSettings;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.producer.TransactionListener;
 import io.github.kafkatxn.result.TxnError;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -23,12 +27,15 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 @WithKafka
 @SuppressWarnings("deprecation")
@@ -63,6 +70,35 @@ class ProcessorSettingsTest {
         assertThat(built.transactionalId(0, 1)).isEqualTo("group/app-pod%2F1/0/1");
         assertThat(events).isNotEmpty().isSubsetOf(built.transactionalId(0, 0), built.transactionalId(0, 1));
         assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("value");
+    }
+
+    @Test
+    void theClientsLogInWithARenewedPassword(@TempDir Path folder) throws IOException {
+        Path file = folder.resolve("login.properties");
+        writeLogin(file, "old");
+        try (var secured = ReferenceCluster.start(
+                ClusterSettings.builder().superUser("app", "new").build())) {
+            produceOneRecord(secured);
+            settings.clientProperty("security.protocol", "SASL_PLAINTEXT")
+                    .clientProperty("sasl.mechanism", "PLAIN")
+                    .clientProperty("config.providers", "file")
+                    .clientProperty("config.providers.file.class", FileConfigProvider.class.getName())
+                    .clientProperty("sasl.jaas.config", "${file:" + file + ":login}");
+            try (var processor = create((record, outputs) -> outputs.send("out", record.key(), record.value()))) {
+                writeLogin(file, "new");
+                processor.start();
+                kafka.awaitLagZero("group", "in");
+            }
+
+            assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("value");
+        }
+    }
+
+    private static void writeLogin(Path file, String password) throws IOException {
+        Files.writeString(
+                file,
+                "login=" + PlainLoginModule.class.getName() + " required username=\"app\" password=\"" + password
+                        + "\";");
     }
 
     @Test

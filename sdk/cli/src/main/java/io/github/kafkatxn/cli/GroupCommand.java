@@ -51,10 +51,10 @@ abstract class GroupCommand {
     final int execute(Terminal terminal) {
         checkFlags();
         ClientConfig config = configFile == null ? ClientConfig.NONE : ClientConfig.read(configFile);
-        terminal.hideInErrors(config.secrets());
+        terminal.hideInErrors(config::secrets);
         Misspellings misspellings = new Misspellings(config.properties());
         misspellings.check(terminal);
-        try (Brokers brokers = new Brokers(servers, config.properties(), timeout)) {
+        try (Brokers brokers = new Brokers(servers, config.settings, timeout)) {
             brokers.connect(misspellings);
             return run(brokers, terminal);
         }

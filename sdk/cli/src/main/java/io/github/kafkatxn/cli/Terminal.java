@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
@@ -34,7 +35,7 @@ final class Terminal {
     private final boolean interactive;
     private final int width;
 
-    private List<Pattern> secrets = List.of();
+    private Supplier<Set<String>> secrets = Set::of;
     private boolean outputFailed;
     private int progressWidth;
     private long nextProgress = System.nanoTime();
@@ -82,8 +83,12 @@ final class Terminal {
         return out;
     }
 
-    void hideInErrors(Set<String> values) {
-        secrets = values.stream()
+    void hideInErrors(Supplier<Set<String>> values) {
+        secrets = values;
+    }
+
+    private List<Pattern> secretPatterns() {
+        return secrets.get().stream()
                 .sorted(Comparator.comparingInt(String::length).reversed())
                 .map(value -> Pattern.compile("(?<!\\p{Alnum})" + Pattern.quote(value) + "(?!\\p{Alnum})"))
                 .toList();
@@ -110,7 +115,7 @@ final class Terminal {
 
     void error(String message) {
         String text = message;
-        for (Pattern secret : secrets) {
+        for (Pattern secret : secretPatterns()) {
             text = secret.matcher(text).replaceAll("[hidden]");
         }
         try {

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.jdbc;
 
-import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.config.ClientFactory;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.config.Timeouts;
 import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
@@ -17,7 +18,6 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,13 +28,13 @@ final class TopicCheck implements AutoCloseable {
     private static final Duration CREATION_TIME = Duration.ofSeconds(1);
     private static final Duration PAUSE = Duration.ofMillis(50);
 
-    private final Map<String, Object> client;
+    private final ClientSettings client;
     private final Map<String, Integer> partitions = new HashMap<>();
     private @Nullable KafkaConsumer<byte[], byte[]> consumer;
     private @Nullable Deadline creation;
 
-    /** Takes the properties of the relay's producer. Does not connect. */
-    TopicCheck(Map<String, Object> client) {
+    /** Takes the settings of the relay's producer. Does not connect. */
+    TopicCheck(ClientSettings client) {
         this.client = client;
     }
 
@@ -51,7 +51,7 @@ final class TopicCheck implements AutoCloseable {
             try {
                 do {
                     count = consumer()
-                            .partitionsFor(record.topic(), Timeouts.forQueries(client))
+                            .partitionsFor(record.topic(), Timeouts.forQueries(client.values()))
                             .size();
                 } while (count == 0 && !partitions.containsKey(record.topic()) && awaitCreation());
             } catch (TopicAuthorizationException | InvalidTopicException e) {
@@ -78,11 +78,8 @@ final class TopicCheck implements AutoCloseable {
 
     private KafkaConsumer<byte[], byte[]> consumer() {
         if (consumer == null) {
-            Map<String, Object> properties = Bootstrap.connectionProperties(client);
-            properties.remove(ConsumerConfig.CLIENT_ID_CONFIG);
-            consumer = Bootstrap.create(
-                    properties,
-                    () -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+            consumer = ClientFactory.consumer(
+                    client.connection().edited(properties -> properties.remove(ConsumerConfig.CLIENT_ID_CONFIG)));
         }
         return consumer;
     }

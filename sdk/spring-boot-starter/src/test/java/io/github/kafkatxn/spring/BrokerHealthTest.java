@@ -6,17 +6,24 @@ import static io.github.kafkatxn.spring.TestApplications.eventually;
 import static io.github.kafkatxn.spring.TestApplications.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.common.metrics.JmxReporter;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.Status;
 
@@ -64,6 +71,41 @@ class BrokerHealthTest {
                     assertThat(withoutBrokers.getDetails()).containsKeys("error", "bootstrapServers");
                     eventually().until(() -> health(context, "kafkaTxnBrokers").getStatus(), Status.UP::equals);
                 });
+    }
+
+    @Test
+    void healthFollowsTheLoginOfAConfigProvider(@TempDir Path folder) throws IOException {
+        Path file = folder.resolve("login.properties");
+        writeLogin(file, "old");
+        try (var kafka = ReferenceCluster.start(
+                ClusterSettings.builder().superUser("app", "new").build())) {
+            application(kafka, PAY)
+                    .withPropertyValues(
+                            "kafka-txn.processors.payments.auto-startup=false",
+                            "spring.kafka.security.protocol=SASL_PLAINTEXT",
+                            "spring.kafka.properties.sasl.mechanism=PLAIN",
+                            "spring.kafka.properties.config.providers=file",
+                            "spring.kafka.properties.config.providers.file.class=" + FileConfigProvider.class.getName(),
+                            "spring.kafka.properties.sasl.jaas.config=\\${file:" + file + ":login}")
+                    .run(context -> {
+                        eventually()
+                                .untilAsserted(() -> assertThat(health(context, "kafkaTxnBrokers")
+                                                .toString())
+                                        .contains("DOWN", "Authentication"));
+
+                        writeLogin(file, "new");
+
+                        eventually()
+                                .until(() -> health(context, "kafkaTxnBrokers").getStatus(), Status.UP::equals);
+                    });
+        }
+    }
+
+    private static void writeLogin(Path file, String password) throws IOException {
+        Files.writeString(
+                file,
+                "login=" + PlainLoginModule.class.getName() + " required username=\"app\" password=\"" + password
+                        + "\";");
     }
 
     @Test

@@ -5,7 +5,8 @@ import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.client.Closing;
 import io.github.kafkatxn.internal.client.Polls;
-import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.config.ClientFactory;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -32,7 +33,6 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 
 /** The admin client and the consumers of one call. Each wait ends after the timeout. For one thread. */
@@ -57,9 +57,9 @@ final class LetterClients implements AutoCloseable {
         }
     }
 
-    static <T> T create(String client, Map<String, Object> properties, Supplier<T> constructor) {
+    static <T> T create(String client, Supplier<T> constructor) {
         try {
-            return Bootstrap.create(properties, constructor);
+            return constructor.get();
         } catch (KafkaException e) {
             throw LetterFailures.ofClient("create " + client, e);
         }
@@ -195,14 +195,11 @@ final class LetterClients implements AutoCloseable {
     }
 
     private KafkaConsumer<byte[], byte[]> newConsumer() {
-        Map<String, Object> properties = settings.consumer();
-        if (consumers++ > 0) {
-            properties.computeIfPresent(ConsumerConfig.CLIENT_ID_CONFIG, (name, id) -> id + "-" + consumers);
-        }
-        return create(
-                "a consumer",
-                properties,
-                () -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+        String suffix = ++consumers == 1 ? "" : "-" + consumers;
+        ClientSettings own = settings.consumer()
+                .edited(properties ->
+                        properties.computeIfPresent(ConsumerConfig.CLIENT_ID_CONFIG, (name, id) -> id + suffix));
+        return create("a consumer", () -> ClientFactory.consumer(own));
     }
 
     @Override

@@ -1,14 +1,13 @@
 package io.github.kafkatxn.deadletter.internal;
 
-import io.github.kafkatxn.internal.config.Bootstrap;
-import io.github.kafkatxn.internal.config.ConfigVariables;
+import io.github.kafkatxn.internal.config.ClientSettings;
+import io.github.kafkatxn.internal.config.LastValues;
 import io.github.kafkatxn.internal.config.PropertyChecks;
 import io.github.kafkatxn.internal.config.Timeouts;
 import io.github.kafkatxn.internal.record.RecordSize;
 import io.github.kafkatxn.producer.ProducerSettings;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,7 +21,7 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
-/** The checked settings of {@code DeadLetters}, and the properties of its clients. Immutable. */
+/** The checked settings of {@code DeadLetters}. Each of its clients resolves all variables again. Thread-safe. */
 public record LetterSettings(
         String group,
         String deadLetterTopic,
@@ -35,7 +34,8 @@ public record LetterSettings(
         @Nullable String replayedByGroup,
         Duration timeout,
         Map<String, Object> consumerProperties,
-        Map<String, Object> producerProperties) {
+        Map<String, Object> producerProperties,
+        LastValues lastValues) {
 
     /** A producer compares its limits with the uncompressed size. It allocates only the memory that it needs. */
     private static final int LARGEST_RECORD = 96 << 20;
@@ -74,7 +74,8 @@ public record LetterSettings(
         }
         consumerProperties = Map.copyOf(consumerProperties);
         producerProperties = Map.copyOf(producerProperties);
-        Map<String, Object> connection = connection(consumerProperties, timeout);
+        Map<String, Object> connection = connection(ClientSettings.of(consumerProperties, lastValues), timeout)
+                .values();
         PropertyChecks.checkServers(connection);
         PropertyChecks.checkConnections(connection);
         try {
@@ -82,7 +83,7 @@ public record LetterSettings(
         } catch (ConfigException e) {
             throw new IllegalArgumentException("invalid consumer property: " + e.getMessage(), e);
         }
-        producer(producerProperties, timeout, group);
+        producer(ClientSettings.of(producerProperties, lastValues), timeout, group);
     }
 
     /** {@return the topic to which {@code replay} sends, or null} */
@@ -127,7 +128,8 @@ public record LetterSettings(
                 null,
                 timeout,
                 consumerProperties,
-                producerProperties);
+                producerProperties,
+                lastValues);
     }
 
     public static String defaultStateTopic(String deadLetterTopic) {
@@ -142,32 +144,33 @@ public record LetterSettings(
         return group + "/dead-letters/" + deadLetterTopicId;
     }
 
-    Map<String, Object> admin() {
-        return connection(consumerProperties, timeout);
+    ClientSettings admin() {
+        return connection(ClientSettings.of(consumerProperties, lastValues), timeout);
     }
 
-    Map<String, Object> consumer() {
-        Map<String, Object> all = admin();
-        all.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
-        all.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
-        all.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
-        // A fetch at the end of one partition delays the first fetch for the next one.
-        all.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
-        // A poll decompresses this many records, whatever their size.
-        all.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 10);
-        return all;
+    ClientSettings consumer() {
+        return admin().edited(all -> {
+            all.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
+            all.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+            all.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
+            // A fetch at the end of one partition delays the first fetch for the next one.
+            all.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
+            // A poll decompresses this many records, whatever their size.
+            all.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 10);
+        });
     }
 
     /** {@return the properties of a producer without transactions} */
-    Map<String, Object> plainProducer() {
-        Map<String, Object> all = connection(producerProperties, timeout);
-        all.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true);
-        all.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, timeout.toMillis());
-        return all;
+    ClientSettings plainProducer() {
+        return connection(ClientSettings.of(producerProperties, lastValues), timeout)
+                .edited(all -> {
+                    all.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true);
+                    all.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, timeout.toMillis());
+                });
     }
 
     ProducerSettings producer(String deadLetterTopicId) {
-        return producer(producerProperties, timeout, transactionalId(deadLetterTopicId));
+        return producer(ClientSettings.of(producerProperties, lastValues), timeout, transactionalId(deadLetterTopicId));
     }
 
     /** The properties can contain passwords. */
@@ -176,8 +179,8 @@ public record LetterSettings(
         return "the dead letters of the group " + group + " in " + deadLetterTopic;
     }
 
-    private static ProducerSettings producer(Map<String, Object> given, Duration timeout, String transactionalId) {
-        Map<String, Object> all = withOwnClientId(given);
+    private static ProducerSettings producer(ClientSettings given, Duration timeout, String transactionalId) {
+        Map<String, Object> all = withOwnClientId(given).forBuilder();
         all.keySet().removeAll(IGNORED_BY_PRODUCER);
         if (!RecordSize.compresses(all)) {
             // A letter may fit into its topic only compressed. This codec needs no native library.
@@ -197,20 +200,19 @@ public record LetterSettings(
                 .build();
     }
 
-    private static Map<String, Object> connection(Map<String, Object> given, Duration timeout) {
-        Map<String, Object> all = Bootstrap.connectionProperties(withOwnClientId(given));
-        Timeouts.addLoginTimeouts(all);
-        all.remove(CommonClientConfigs.RETRIES_CONFIG);
-        all.put(CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG, (int) timeout.toMillis());
-        all.put(CommonClientConfigs.REQUEST_TIMEOUT_MS_CONFIG, (int) Math.min(30_000, timeout.toMillis()));
-        return all;
+    private static ClientSettings connection(ClientSettings given, Duration timeout) {
+        return withOwnClientId(given).connection().edited(all -> {
+            Timeouts.addLoginTimeouts(all);
+            all.remove(CommonClientConfigs.RETRIES_CONFIG);
+            all.put(CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG, (int) timeout.toMillis());
+            all.put(CommonClientConfigs.REQUEST_TIMEOUT_MS_CONFIG, (int) Math.min(30_000, timeout.toMillis()));
+        });
     }
 
     /** The clients of a processor in the same process have registered their metrics with the given id. */
-    private static Map<String, Object> withOwnClientId(Map<String, Object> given) {
-        Map<String, Object> all = new HashMap<>(ConfigVariables.resolve(given));
-        all.computeIfPresent(CommonClientConfigs.CLIENT_ID_CONFIG, (name, id) -> id + "-dead-letters");
-        return all;
+    private static ClientSettings withOwnClientId(ClientSettings given) {
+        return given.edited(
+                all -> all.computeIfPresent(CommonClientConfigs.CLIENT_ID_CONFIG, (name, id) -> id + "-dead-letters"));
     }
 
     private static void addTopic(List<String> topics, String setting, String topic) {

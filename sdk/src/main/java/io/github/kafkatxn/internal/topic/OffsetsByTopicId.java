@@ -1,7 +1,8 @@
 package io.github.kafkatxn.internal.topic;
 
 import io.github.kafkatxn.internal.client.CommittedOffsets;
-import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.config.ClientFactory;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.config.Timeouts;
 import java.time.Duration;
 import java.util.Map;
@@ -14,7 +15,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,26 +25,26 @@ import org.jspecify.annotations.Nullable;
 public final class OffsetsByTopicId {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
-    private final Map<String, Object> properties;
+    private final ClientSettings settings;
     private volatile @Nullable KafkaConsumer<?, ?> waiting;
 
-    /** @param member the properties of a member of the group */
-    public OffsetsByTopicId(Map<String, Object> member) {
-        properties = Bootstrap.connectionProperties(member);
-        Timeouts.addConnectionTimeout(properties, CALL_TIMEOUT);
-        properties.remove(ConsumerConfig.CLIENT_ID_CONFIG);
-        properties.put(
-                ConsumerConfig.GROUP_ID_CONFIG, Objects.requireNonNull(member.get(ConsumerConfig.GROUP_ID_CONFIG)));
-        properties.put(ConsumerConfig.GROUP_PROTOCOL_CONFIG, "consumer");
-        properties.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
-        properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
+    /** @param member the settings of a member of the group */
+    public OffsetsByTopicId(ClientSettings member) {
+        settings = member.connection().edited(properties -> {
+            Timeouts.addConnectionTimeout(properties, CALL_TIMEOUT);
+            properties.remove(ConsumerConfig.CLIENT_ID_CONFIG);
+            properties.put(
+                    ConsumerConfig.GROUP_ID_CONFIG,
+                    Objects.requireNonNull(member.values().get(ConsumerConfig.GROUP_ID_CONFIG)));
+            properties.put(ConsumerConfig.GROUP_PROTOCOL_CONFIG, "consumer");
+            properties.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
+            properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
+        });
     }
 
     /** {@return the offsets of the current topics; null for a partition without one} */
     public Map<TopicPartition, OffsetAndMetadata> fetch(Set<TopicPartition> partitions) {
-        var consumer = Bootstrap.create(
-                properties,
-                () -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+        var consumer = ClientFactory.consumer(settings);
         waiting = consumer;
         try {
             consumer.assign(partitions);

@@ -1,7 +1,8 @@
 package io.github.kafkatxn.internal.topic;
 
 import io.github.kafkatxn.internal.client.Polls;
-import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.config.ClientFactory;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -15,7 +16,6 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,11 +36,11 @@ public final class RecordSearch implements AutoCloseable {
         }
     }
 
-    private final Map<String, Object> client;
+    private final ClientSettings client;
     private final int fetchWaitMillis;
     private @Nullable KafkaConsumer<byte[], byte[]> kept;
 
-    private RecordSearch(Map<String, Object> client, int fetchWaitMillis) {
+    private RecordSearch(ClientSettings client, int fetchWaitMillis) {
         this.client = client;
         this.fetchWaitMillis = fetchWaitMillis;
     }
@@ -48,16 +48,16 @@ public final class RecordSearch implements AutoCloseable {
     /**
      * {@return an instance for many searches, which the caller closes}
      *
-     * @param client the properties of any client; the consumer uses those for the connection
+     * @param client the settings of any client; the consumer uses those for the connection
      */
-    public static RecordSearch reusable(Map<String, Object> client) {
+    public static RecordSearch reusable(ClientSettings client) {
         return new RecordSearch(client, SHORT_FETCH_WAIT_MILLIS);
     }
 
     /**
      * Reads the range until a record matches. Waits until open transactions in the range have ended.
      *
-     * @param client the properties of any client; the consumer uses those for the connection
+     * @param client the settings of any client; the consumer uses those for the connection
      * @param partition the partition
      * @param from the first offset; the search starts later if retention has deleted it
      * @param to the offset after the range
@@ -69,7 +69,7 @@ public final class RecordSearch implements AutoCloseable {
      * @throws CancellationException if the search was cancelled
      */
     public static boolean contains(
-            Map<String, Object> client,
+            ClientSettings client,
             TopicPartition partition,
             long from,
             long to,
@@ -81,7 +81,7 @@ public final class RecordSearch implements AutoCloseable {
 
     /** The same for ranges of several partitions. */
     public static boolean contains(
-            Map<String, Object> client,
+            ClientSettings client,
             Map<TopicPartition, Range> ranges,
             Duration timeout,
             BooleanSupplier cancelled,
@@ -109,18 +109,16 @@ public final class RecordSearch implements AutoCloseable {
     }
 
     private KafkaConsumer<byte[], byte[]> createConsumer() {
-        Map<String, Object> properties = Bootstrap.connectionProperties(client);
-        properties.remove(ConsumerConfig.CLIENT_ID_CONFIG);
-        properties.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
-        properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
-        properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
-        properties.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES);
-        properties.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, fetchWaitMillis);
-        // A poll decompresses this many records, whatever their size.
-        properties.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 10);
-        return Bootstrap.create(
-                properties,
-                () -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+        return ClientFactory.consumer(client.connection().edited(properties -> {
+            properties.remove(ConsumerConfig.CLIENT_ID_CONFIG);
+            properties.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
+            properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
+            properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
+            properties.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES);
+            properties.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, fetchWaitMillis);
+            // A poll decompresses this many records, whatever their size.
+            properties.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 10);
+        }));
     }
 
     private static boolean read(

@@ -3,13 +3,13 @@ package io.github.kafkatxn.internal.wire;
 import io.github.kafkatxn.internal.client.ClientCompatibility;
 import io.github.kafkatxn.internal.client.Closing;
 import io.github.kafkatxn.internal.client.ProducerMetadata;
+import io.github.kafkatxn.internal.config.ClientFactory;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -58,20 +58,20 @@ public final class BrokerConnections {
     }
 
     /**
-     * Parses the configuration of a producer.
+     * Parses the configuration of a producer, with the current credentials.
      *
-     * @param producerProperties the properties of a {@code KafkaProducer}, without serializers
+     * @param producer the settings of a {@code KafkaProducer}, without serializers
      * @return the configuration
      */
-    public static AbstractConfig config(Map<String, Object> producerProperties) {
-        Map<String, Object> properties = new HashMap<>(producerProperties);
-        properties.put(ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
-        properties.put(ProducerConfig.VALUE_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
-        // The default client id of KafkaProducer, so that quotas count both as one client.
-        properties.putIfAbsent(
-                ProducerConfig.CLIENT_ID_CONFIG,
-                "producer-" + producerProperties.get(ProducerConfig.TRANSACTIONAL_ID_CONFIG));
-        return new AbstractConfig(ProducerConfig.configDef(), properties, false);
+    public static AbstractConfig config(ClientSettings producer) {
+        return ClientFactory.networkConfig(producer.edited(properties -> {
+            properties.put(ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
+            properties.put(ProducerConfig.VALUE_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class);
+            // The default client id of KafkaProducer, so that quotas count both as one client.
+            properties.putIfAbsent(
+                    ProducerConfig.CLIENT_ID_CONFIG,
+                    "producer-" + properties.get(ProducerConfig.TRANSACTIONAL_ID_CONFIG));
+        }));
     }
 
     /**

@@ -1,12 +1,11 @@
 package io.github.kafkatxn.producer.internal;
 
-import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -46,7 +45,7 @@ public final class RefusedMember {
     private static final Logger LOG = LoggerFactory.getLogger(RefusedMember.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    private final Map<String, Object> properties;
+    private final ClientSettings consumer;
     private final String group;
     private final boolean shareGroup;
     private final List<String> topics;
@@ -55,15 +54,14 @@ public final class RefusedMember {
     /**
      * Describes the member. Does not connect.
      *
-     * @param properties the properties of the consumer
+     * @param consumer the settings of the consumer
      * @param shareGroup whether it was a share consumer
      * @param topics its subscription
      * @param memberId empty if it has not joined the group
      */
-    public RefusedMember(
-            Map<String, Object> properties, boolean shareGroup, Collection<String> topics, String memberId) {
-        this.properties = properties;
-        this.group = String.valueOf(properties.get(ConsumerConfig.GROUP_ID_CONFIG));
+    public RefusedMember(ClientSettings consumer, boolean shareGroup, Collection<String> topics, String memberId) {
+        this.consumer = consumer;
+        this.group = String.valueOf(consumer.values().get(ConsumerConfig.GROUP_ID_CONFIG));
         this.shareGroup = shareGroup;
         this.topics = List.copyOf(topics);
         this.memberId = memberId;
@@ -77,8 +75,7 @@ public final class RefusedMember {
      */
     public Optional<KafkaException> leaveAndCheckAccess() {
         try {
-            BrokerConnections connections =
-                    BrokerConnections.open(BrokerConnections.config(Bootstrap.connectionProperties(properties)));
+            BrokerConnections connections = BrokerConnections.open(BrokerConnections.config(consumer.connection()));
             Deadline deadline = Deadline.in(TIMEOUT);
             try {
                 leave(connections, deadline);
@@ -114,8 +111,8 @@ public final class RefusedMember {
                     .setMemberId(memberId)
                     .setMemberEpoch(ShareGroupHeartbeatRequest.LEAVE_GROUP_MEMBER_EPOCH));
         }
-        String instance = (String) properties.get(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG);
-        String protocol = String.valueOf(properties.get(ConsumerConfig.GROUP_PROTOCOL_CONFIG));
+        String instance = (String) consumer.values().get(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG);
+        String protocol = String.valueOf(consumer.values().get(ConsumerConfig.GROUP_PROTOCOL_CONFIG));
         if (protocol.trim().equalsIgnoreCase("consumer")) {
             return new ConsumerGroupHeartbeatRequest.Builder(new ConsumerGroupHeartbeatRequestData()
                     .setGroupId(group)

@@ -4,7 +4,7 @@ import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.client.ProducerInternals.Identity;
 import io.github.kafkatxn.internal.client.ProducerMetadata;
 import io.github.kafkatxn.internal.client.RenewingClient;
-import io.github.kafkatxn.internal.config.ConfigVariables;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.internal.wire.MissingCapabilityException;
@@ -15,7 +15,6 @@ import io.github.kafkatxn.share.ShareAcknowledgements;
 import io.github.kafkatxn.share.ShareGroupMetadata;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -46,8 +45,8 @@ public final class ShareAcknowledgementsSender {
     record Connections(
             BrokerConnections anyBroker, LeaderConnections toLeaders, ShareLeaders leaders, RetryLoop retries) {
 
-        static Connections open(Map<String, Object> producerProperties, Optional<ProducerMetadata> cluster) {
-            AbstractConfig config = BrokerConnections.config(producerProperties);
+        static Connections open(ClientSettings settings, Optional<ProducerMetadata> cluster) {
+            AbstractConfig config = BrokerConnections.config(settings);
             BrokerConnections anyBroker = BrokerConnections.open(config, cluster);
             try {
                 Duration maxIdle = Duration.ofMillis(config.getLong(ProducerConfig.METADATA_MAX_IDLE_CONFIG));
@@ -78,14 +77,14 @@ public final class ShareAcknowledgementsSender {
      * Creates the sender, but no connection yet.
      *
      * @param producer the internals of the producer, or empty if they are unknown
-     * @param producerProperties its properties
+     * @param settings its settings
      * @param transactionalId its transactional id
      * @param maxBlock the longest duration of a call
      * @param onRetry receives the reason for each repeated request
      */
     public ShareAcknowledgementsSender(
             Optional<ProducerInternals> producer,
-            Map<String, Object> producerProperties,
+            ClientSettings settings,
             String transactionalId,
             Duration maxBlock,
             Consumer<RuntimeException> onRetry) {
@@ -95,8 +94,7 @@ public final class ShareAcknowledgementsSender {
         this.onRetry = onRetry;
         this.connections = new RenewingClient<>(
                 "the connection for the acknowledgements of the producer " + transactionalId,
-                () -> Connections.open(
-                        ConfigVariables.forClient(producerProperties), producer.flatMap(ProducerInternals::metadata)),
+                () -> Connections.open(settings, producer.flatMap(ProducerInternals::metadata)),
                 Connections::metrics,
                 Connections::close);
     }

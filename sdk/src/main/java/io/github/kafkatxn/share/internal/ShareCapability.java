@@ -4,7 +4,7 @@ import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.admin.Features;
 import io.github.kafkatxn.internal.admin.ShareGroupCorrection;
-import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.config.ShellWord;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.result.Action;
@@ -15,7 +15,6 @@ import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.internal.Advice;
 import io.github.kafkatxn.result.internal.ErrorBuilder;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -72,11 +71,11 @@ public final class ShareCapability {
      * {@return the {@link #refusal} for a strict consumer, or why its brokers have not answered} Waits. Without a
      * refusal, it warns of unsafe settings of the group.
      */
-    public static Optional<TxnError> ask(String groupId, Map<String, Object> consumerProperties) {
-        Map<String, Object> properties = Bootstrap.connectionProperties(consumerProperties);
+    public static Optional<TxnError> ask(String groupId, ClientSettings consumer) {
         // Unlike a consumer, an admin client rejects a value below request.timeout.ms.
-        properties.remove(CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG);
-        try (ClusterAdmin admin = ClusterAdmin.lasting(properties, waited -> false)) {
+        ClientSettings settings = consumer.connection()
+                .edited(properties -> properties.remove(CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG));
+        try (ClusterAdmin admin = ClusterAdmin.lasting(settings, waited -> false)) {
             Deadline deadline = Deadline.in(TIMEOUT);
             Optional<TxnError> refusal =
                     refusal(admin.repeat(deadline, () -> admin.features(deadline), Answer.Kind.UNAVAILABLE)

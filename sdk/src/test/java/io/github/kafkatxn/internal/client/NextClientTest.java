@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import java.io.IOException;
 import java.time.Duration;
@@ -54,7 +55,7 @@ class NextClientTest {
     }
 
     private static KafkaClient create(Class<?> clientUtils, Metrics metrics) {
-        AbstractConfig config = BrokerConnections.config(Map.of("bootstrap.servers", "localhost:1"));
+        AbstractConfig config = BrokerConnections.config(ClientSettings.of(Map.of("bootstrap.servers", "localhost:1")));
         return ClientCompatibility.newNetworkClient(
                 clientUtils, config, "shop", metrics, 1234, new ManualMetadataUpdater());
     }

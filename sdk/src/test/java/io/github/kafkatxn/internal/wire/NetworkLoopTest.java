@@ -2,6 +2,7 @@ package io.github.kafkatxn.internal.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -141,7 +142,8 @@ class NetworkLoopTest {
         return new NetworkLoop(
                 client(pollError, connected),
                 new KnownBrokers(
-                        BrokerConnections.config(Map.of("bootstrap.servers", "localhost:1", "transactional.id", "id")),
+                        BrokerConnections.config(ClientSettings.of(
+                                Map.of("bootstrap.servers", "localhost:1", "transactional.id", "id"))),
                         Optional.empty()),
                 1_000,
                 true);

@@ -3,6 +3,7 @@ package io.github.kafkatxn.internal.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -127,7 +128,7 @@ class RetryLoopTest {
 
     private static RetryLoop newLoop(RetryLoop.Pause pause) {
         return new RetryLoop(
-                BrokerConnections.config(Map.of(
+                BrokerConnections.config(ClientSettings.of(Map.of(
                         "bootstrap.servers",
                         "localhost:1",
                         "transactional.id",
@@ -135,7 +136,7 @@ class RetryLoopTest {
                         "retry.backoff.ms",
                         100,
                         "retry.backoff.max.ms",
-                        1_000)),
+                        1_000))),
                 pause);
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import java.lang.management.ManagementFactory;
@@ -39,8 +40,8 @@ class LeaderConnectionsTest {
     }
 
     private static LeaderConnections open() {
-        return new LeaderConnections(
-                BrokerConnections.config(Map.of("bootstrap.servers", "localhost:1", "transactional.id", "id")));
+        return new LeaderConnections(BrokerConnections.config(
+                ClientSettings.of(Map.of("bootstrap.servers", "localhost:1", "transactional.id", "id"))));
     }
 
     private static long openFiles() {

@@ -11,6 +11,7 @@ import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.client.ProducerMetadata;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.config.ContextClassLoader;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
@@ -193,7 +194,7 @@ class ProducerConnectionsTest {
         Connections(String servers, Optional<ProducerMetadata> producer) {
             Map<String, Object> config =
                     Map.of("bootstrap.servers", servers, "transactional.id", "own", "request.timeout.ms", 60_000);
-            connections = BrokerConnections.open(BrokerConnections.config(config), producer);
+            connections = BrokerConnections.open(BrokerConnections.config(ClientSettings.of(config)), producer);
         }
 
         MetadataResponse metadata(Node node) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.kafkatxn.contract.support.SmallJvm;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.offsets.MisroutingProxy;
 import io.github.kafkatxn.producer.ProducerSettings;
@@ -97,7 +98,7 @@ enum TwoAddresses {
         var partition = new TopicPartition(service.input, 0);
         assertThat(service.proxy.advertised())
                 .anySatisfy(address -> assertThatCode(() -> {
-                            try (var offsets = new StableOffsets(settings.properties())) {
+                            try (var offsets = new StableOffsets(ClientSettings.of(settings.properties()))) {
                                 Node broker = new Node(0, HOST, address.port());
                                 assertThat(offsets.fetch(
                                                 broker,

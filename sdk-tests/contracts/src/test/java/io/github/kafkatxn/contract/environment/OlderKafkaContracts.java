@@ -13,6 +13,7 @@ import io.github.kafkatxn.contract.support.ApacheKafkaTarget;
 import io.github.kafkatxn.contract.support.Calls;
 import io.github.kafkatxn.contract.support.ClusterProbe;
 import io.github.kafkatxn.contract.support.OnCluster;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.producer.ProducerSettings;
@@ -97,7 +98,8 @@ abstract class OlderKafkaContracts {
 
     private static int highestVersion(ProducerSettings settings) {
         Deadline deadline = Deadline.in(Duration.ofSeconds(20));
-        BrokerConnections connections = BrokerConnections.open(BrokerConnections.config(settings.properties()));
+        BrokerConnections connections =
+                BrokerConnections.open(BrokerConnections.config(ClientSettings.of(settings.properties())));
         try {
             ApiVersionsResponse answer = (ApiVersionsResponse) connections
                     .send(null, new ApiVersionsRequest.Builder(), deadline)

@@ -12,6 +12,7 @@ import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
 import io.github.kafkatxn.contract.support.ProcessorFixture;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.processor.Processor;
 import java.io.IOException;
@@ -140,7 +141,7 @@ class ReauthenticationTest extends ProcessorFixture {
     void anAdminClientAnswersAgainWhenTheTokenServiceIsBack() {
         Map<String, Object> properties = new HashMap<>(target.clientConfig());
         properties.putAll(LOGIN);
-        try (ClusterAdmin admin = ClusterAdmin.lasting(properties, waited -> false)) {
+        try (ClusterAdmin admin = ClusterAdmin.lasting(ClientSettings.of(properties), waited -> false)) {
             eventually("an answer").until(() -> answers(admin));
 
             SERVICE_IS_AWAY.set(true);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionPool;
@@ -106,7 +107,7 @@ class ThreadLimitTest {
     @Test
     @EnabledOnOs({OS.LINUX, OS.MAC})
     void connectionsWithoutAThreadLeaveNoFilesOpen() {
-        var config = BrokerConnections.config(settings.properties());
+        var config = BrokerConnections.config(ClientSettings.of(settings.properties()));
         var system = (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
         long before = system.getOpenFileDescriptorCount();
         allowThreads(0);

@@ -5,19 +5,14 @@ import static io.github.kafkatxn.contract.support.OnCluster.Kind.OWN;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.cluster.ClusterSettings;
-import io.github.kafkatxn.cluster.ReferenceCluster;
-import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.contract.support.Calls;
-import io.github.kafkatxn.contract.support.KafkaTarget;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
-import io.github.kafkatxn.contract.support.ReferenceClusterTarget;
-import io.github.kafkatxn.contract.support.ShareFixture;
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.loop.LoopOutputs;
 import io.github.kafkatxn.loop.ShareOutputs;
@@ -33,11 +28,8 @@ import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.TxnError;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -46,64 +38,25 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A config provider reads the login from a file. The file is renewed, and the brokers refuse the old login. */
+/** The file is renewed, and the brokers refuse the old login of a client that already exists. */
 @OnCluster(OWN)
-class RenewedPasswordTest extends ShareFixture {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final int SESSION_MILLIS = 600_000;
-
+class RenewedPasswordTest extends LoginFixture {
     enum Member {
         CLASSIC,
         CONSUMER,
         SHARE,
         LEDGER
-    }
-
-    @AutoClose
-    private final ReferenceCluster cluster = ReferenceCluster.start(ClusterSettings.builder()
-            .nodes(1)
-            .shareVersion(3)
-            .nodeProperty("group.consumer.session.timeout.ms", SESSION_MILLIS)
-            .superUser("admin", "admin-secret")
-            .superUser("old", "old-secret")
-            .superUser("new", "new-secret")
-            .build());
-
-    final KafkaTarget target = new ReferenceClusterTarget(cluster, 2, true);
-
-    private Path file;
-    private Map<String, Object> client;
-
-    @BeforeEach
-    void writeOldLogin(@TempDir Path folder) throws IOException {
-        file = folder.resolve("login.properties");
-        write("old");
-        client = new HashMap<>(target.clientConfig());
-        client.put("config.providers", "file");
-        client.put("config.providers.file.class", FileConfigProvider.class.getName());
-        client.put("sasl.jaas.config", "${file:" + file + ":login}");
-    }
-
-    @AfterEach
-    void removeFaults() {
-        cluster.faults().clear();
     }
 
     /** Only the client that sends this request loses its connection, so no other client notices the refusal. */
@@ -258,7 +211,7 @@ class RenewedPasswordTest extends ShareFixture {
 
     @Test
     void anAdminClientAnswersAgain() throws IOException {
-        try (ClusterAdmin admin = ClusterAdmin.lasting(client, waited -> false)) {
+        try (ClusterAdmin admin = ClusterAdmin.lasting(ClientSettings.of(client), waited -> false)) {
             String id = admin.clusterId(Deadline.in(TIMEOUT)).get();
             FaultRule refusal = refuseOldLogin();
             closeAllConnections();
@@ -327,13 +280,6 @@ class RenewedPasswordTest extends ShareFixture {
         return builder;
     }
 
-    private ProducerSettings producerSettings() {
-        return ProducerSettings.builder()
-                .properties(client)
-                .transactionalId(unique("producer"))
-                .build();
-    }
-
     private TransactionalLoop<String, String, ?> loop(Member member, Topics topics) {
         var builder = TransactionalLoop.builder(producerSettings(), StringSerializer::new, StringSerializer::new);
         List<String> input = List.of(topics.in());
@@ -375,31 +321,8 @@ class RenewedPasswordTest extends ShareFixture {
         return pool.run(TIMEOUT, batch -> batch.send(new ProducerRecord<>(topic, value)));
     }
 
-    private void write(String user) throws IOException {
-        Path next = file.resolveSibling("next");
-        Files.writeString(
-                next,
-                "login=" + PlainLoginModule.class.getName() + " required username=\"" + user + "\" password=\"" + user
-                        + "-secret\";");
-        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
-    }
-
-    private FaultRule refuseOldLogin() {
-        return cluster.faults()
-                .on(ApiKey.SASL_AUTHENTICATE)
-                .where(
-                        SaslAuthenticateRequestData.class,
-                        login -> new String(login.authBytes(), UTF_8).endsWith("old-secret"))
-                .everyTime()
-                .answerWith(Errors.SASL_AUTHENTICATION_FAILED);
-    }
-
     private void closeAllConnections() {
         cluster.stopNode(0);
         cluster.startNode(0);
-    }
-
-    private List<String> values(String topic) {
-        return cluster.records(topic).stream().map(TopicRecord::value).toList();
     }
 }

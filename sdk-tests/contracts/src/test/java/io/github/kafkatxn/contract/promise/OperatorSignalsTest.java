@@ -9,6 +9,7 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.topic.PartitionEnds;
 import io.github.kafkatxn.metrics.TransactionMetrics;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -103,7 +104,7 @@ class OperatorSignalsTest extends PromiseFixture {
         Topics topics = topics(1);
         TopicPartition partition = topics.partition(0);
         List<String> log = new CopyOnWriteArrayList<>();
-        try (var admin = ClusterAdmin.open(target().adminConfig());
+        try (var admin = ClusterAdmin.open(ClientSettings.of(target().adminConfig()));
                 var upstream = openTransaction("upstream", topics.in())) {
             var ends = new PartitionEnds(admin, log::add);
             IntConsumer idleAtSecond = second -> ends.idleAt(

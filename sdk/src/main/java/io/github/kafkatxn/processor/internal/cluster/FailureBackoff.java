@@ -89,10 +89,7 @@ public final class FailureBackoff {
         }
         Settings settings = lane.settings;
         RefusedMember member = new RefusedMember(
-                settings.consumerProperties(lane.number),
-                settings.shareGroup,
-                settings.inputs.subscription(),
-                memberId);
+                settings.consumer(lane.number), settings.shareGroup, settings.inputs.subscription(), memberId);
         Optional<KafkaException> refusal;
         do {
             refusal = member.leaveAndCheckAccess();

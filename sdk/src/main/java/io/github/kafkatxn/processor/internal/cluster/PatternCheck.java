@@ -43,8 +43,7 @@ public record PatternCheck(Set<String> matches, List<String> warnings) {
 
     private static Set<String> list(Settings settings, Duration timeout) {
         Deadline deadline = Deadline.in(timeout);
-        try (ClusterAdmin admin =
-                ClusterAdmin.open(settings.adminProperties(settings.name + "/pattern-check", timeout))) {
+        try (ClusterAdmin admin = ClusterAdmin.open(settings.admin(settings.name + "/pattern-check", timeout))) {
             return ProcessorTopics.matches(settings, admin, deadline);
         }
     }

@@ -38,7 +38,7 @@ public final class RecreatedTopicDetector {
     public RecreatedTopicDetector(LaneContext lane, AdminQueries cluster) {
         this.lane = lane;
         this.cluster = cluster;
-        this.offsetsByTopicId = new OffsetsByTopicId(lane.settings.consumerProperties);
+        this.offsetsByTopicId = new OffsetsByTopicId(lane.settings.consumer);
         cluster.sweep().onForget(topic -> {
             committed.remove(topic);
             committedPartitions.keySet().removeIf(partition -> partition.topic().equals(topic));

@@ -2,18 +2,16 @@ package io.github.kafkatxn.processor.internal.ledger;
 
 import io.github.kafkatxn.internal.client.Closing;
 import io.github.kafkatxn.internal.client.RenewingClient;
-import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.config.ClientCreationException;
+import io.github.kafkatxn.internal.config.ClientFactory;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import java.time.Duration;
-import java.util.Map;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /** Creates and closes the consumers of ledger topics. They have no group, and read only from leaders. */
 final class LedgerConsumers {
@@ -33,19 +31,18 @@ final class LedgerConsumers {
     /** Takes only the connection settings of the application, so neither its interceptors nor {@code client.rack}. */
     private static Consumer<byte[], byte[]> create(
             Settings settings, String clientId, IsolationLevel level, Duration wait) {
-        Map<String, Object> properties = Bootstrap.connectionProperties(settings.consumerProperties);
-        properties.remove(ConsumerConfig.CLIENT_RACK_CONFIG);
-        properties.put(ConsumerConfig.CLIENT_ID_CONFIG, clientId);
-        properties.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, level.toString());
-        properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
-        properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
-        properties.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, (int) wait.toMillis());
-        properties.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, 1 << 20);
-        properties.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 10_000);
+        ClientSettings client = settings.consumer.connection().edited(properties -> {
+            properties.remove(ConsumerConfig.CLIENT_RACK_CONFIG);
+            properties.put(ConsumerConfig.CLIENT_ID_CONFIG, clientId);
+            properties.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, level.toString());
+            properties.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
+            properties.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
+            properties.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, (int) wait.toMillis());
+            properties.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, 1 << 20);
+            properties.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 10_000);
+        });
         try {
-            return Bootstrap.create(
-                    properties,
-                    () -> new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer()));
+            return ClientFactory.consumer(client);
         } catch (KafkaException e) {
             throw ClientCreationException.from("consumer", e) instanceof KafkaException failure ? failure : e;
         }

@@ -3,11 +3,10 @@ package io.github.kafkatxn.processor.internal.preflight;
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
-import io.github.kafkatxn.internal.config.Bootstrap;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -22,14 +21,14 @@ final class ClusterChecks {
 
     /** Compares the cluster ids, if the producers have other bootstrap servers than the consumers. */
     static void oneCluster(CheckRun run) {
-        Map<String, Object> producers = run.needs.producerProperties();
-        Object consumerServers = run.client.get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
-        Object producerServers = producers.get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
+        ClientSettings producers = run.needs.producer();
+        Object consumerServers = run.client.values().get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
+        Object producerServers = producers.values().get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
         if (Objects.equals(consumerServers, producerServers)) {
             return;
         }
         String consumerCluster = run.admin.clusterId(run.deadline()).get();
-        try (ClusterAdmin other = ClusterAdmin.open(Bootstrap.connectionProperties(producers))) {
+        try (ClusterAdmin other = ClusterAdmin.open(producers.connection())) {
             Deadline deadline = run.deadline();
             String producerCluster = run.admin
                     .answer(other.clusterId(deadline).future(), deadline)

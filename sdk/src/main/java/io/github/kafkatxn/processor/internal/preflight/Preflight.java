@@ -3,12 +3,12 @@ package io.github.kafkatxn.processor.internal.preflight;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.config.ClientCreationException;
+import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.failure.Causes;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.result.PreflightProblem;
 import io.github.kafkatxn.result.PreflightProblem.Severity;
 import io.github.kafkatxn.result.internal.ErrorText;
-import java.util.Map;
 import java.util.Objects;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaException;
@@ -22,35 +22,32 @@ public final class Preflight {
 
     private Preflight() {}
 
-    /** {@return the problems} Creates an admin client with the properties, and closes it. */
+    /** {@return the problems} Creates an admin client with the settings, and closes it. */
     public static Findings check(
-            Map<String, Object> adminProperties, Needs needs, RenamedGroupCheck renamedGroups, Deadline deadline) {
+            ClientSettings client, Needs needs, RenamedGroupCheck renamedGroups, Deadline deadline) {
         var ofDatabases = renamedGroups.start(needs.group().inputs(), deadline);
-        Findings findings = checkCluster(adminProperties, needs, deadline);
+        Findings findings = checkCluster(client, needs, deadline);
         ofDatabases.get().forEach(findings::add);
         return findings;
     }
 
-    private static Findings checkCluster(Map<String, Object> adminProperties, Needs needs, Deadline deadline) {
-        try (ClusterAdmin admin = ClusterAdmin.open(adminProperties)) {
-            CheckRun run = new CheckRun(admin, adminProperties, needs, () -> deadline, () -> false);
+    private static Findings checkCluster(ClientSettings client, Needs needs, Deadline deadline) {
+        try (ClusterAdmin admin = ClusterAdmin.open(client)) {
+            CheckRun run = new CheckRun(admin, client, needs, () -> deadline, () -> false);
             // If this first request fails, all others would fail for the same reason.
             KafkaException failure = run.features().failure().orElse(null);
             // A client without TLS reads the first bytes of a TLS listener as the size of a huge response. It waits for
             // the rest, or its thread ends with an OutOfMemoryError. Kafka reports both as a timeout.
-            return failure == null
-                    ? run.preflight()
-                    : notChecked(adminProperties, failure, failure instanceof TimeoutException);
+            return failure == null ? run.preflight() : notChecked(client, failure, failure instanceof TimeoutException);
         } catch (KafkaException e) {
-            return notChecked(adminProperties, e, false);
+            return notChecked(client, e, false);
         }
     }
 
-    private static Findings notChecked(
-            Map<String, Object> adminProperties, KafkaException failure, boolean unanswered) {
+    private static Findings notChecked(ClientSettings client, KafkaException failure, boolean unanswered) {
         boolean isTemporary = ClientCreationException.from("admin client", failure) instanceof RetriableException;
         // If a client cannot be created, only the causes of its exception say why.
-        String message = CLUSTER_NOT_CHECKED + adminProperties.get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG) + ": "
+        String message = CLUSTER_NOT_CHECKED + client.values().get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG) + ": "
                 + Causes.withAll(
                         Objects.requireNonNullElse(failure.getCause(), failure).toString(), failure);
         Findings findings = new Findings();

@@ -4,7 +4,6 @@ import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.admin.Features;
-import io.github.kafkatxn.internal.config.Bootstrap;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.topic.LibraryTopic;
 import io.github.kafkatxn.internal.topic.TopicRole;
@@ -63,8 +62,7 @@ public final class ShareChecks {
         List<String> ledgers = topics(run, TopicRole.LEDGER);
         require(run, run.admin, AclOperation.READ, ledgers);
         // The producers can have another principal than the consumers.
-        try (ClusterAdmin producers =
-                ClusterAdmin.open(Bootstrap.connectionProperties(run.needs.producerProperties()))) {
+        try (ClusterAdmin producers = ClusterAdmin.open(run.needs.producer().connection())) {
             List<String> written = new ArrayList<>(ledgers);
             written.addAll(topics(run, TopicRole.DEAD_LETTER));
             require(run, producers, AclOperation.WRITE, written);
