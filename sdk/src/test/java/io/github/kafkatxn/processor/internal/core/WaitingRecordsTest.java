@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.StopReason.Kind;
+import io.github.kafkatxn.processor.WaitReason;
 import io.github.kafkatxn.processor.internal.core.failure.Fate;
 import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import java.time.Duration;
@@ -78,6 +79,22 @@ class WaitingRecordsTest extends CoreFixture {
 
         assertThat(core.workers().delayedRecords()).isOne();
         assertThat(core.workers().outageSince(record)).isPresent();
+    }
+
+    @Test
+    void aDeadLetterEndsTheOutageOfItsRecordUntilTheDatabaseFailsToStoreIt() {
+        transformAll();
+        PartitionQueue database = assign("in", PartitionRules.DATABASE);
+        BufferedRecord named = poll(database, 1).get(0);
+        failNext(OUTAGE, 0);
+        core.status().requestDeadLetter(named);
+        assertThat(core.status().blocker(database, now)).map(Blocker::reason).contains(WaitReason.OUTAGE);
+
+        core.workers().gaveUp(core.workers().nextTask(now), new Result(List.of(), 1, new Fate.DeadLetter(0, FAILURE)));
+        assertThat(core.status().blocker(database, now)).isEmpty();
+
+        failNext(OUTAGE, 0);
+        assertThat(core.status().blocker(database, now)).map(Blocker::reason).contains(WaitReason.OUTAGE);
     }
 
     @Test

@@ -94,6 +94,13 @@ class CoreSimulationTest {
         assertThat(new LaneSimulation(shape, 1916).run().committedRecords()).isPositive();
     }
 
+    /** With this seed, an operator names a record in an outage, and asks again before the database has its letter. */
+    @Test
+    void anOutageEndsBeforeTheDatabaseStoresTheDeadLetterOfItsRecord() {
+        var shape = new World.Shape(false, World.Transform.DATABASE, TransformOrder.PARTITION);
+        assertThat(new LaneSimulation(shape, 904454).run().committedRecords()).isPositive();
+    }
+
     @ParameterizedTest
     @MethodSource("shapes")
     void aSeedRepeatsItsRun(World.Shape shape) {

@@ -238,7 +238,10 @@ final class SimulatedWorker {
     }
 
     private void giveUp(Result result) {
+        world.note("gave up", task.first);
         core.workers().gaveUp(task, result);
+        // A database has yet to store the result. If that fails, a new outage begins.
+        ledger.records.get(task.first).inOutage = false;
         if (core.status().hasOutputs(task.first)) {
             ledger.setResult(task.first, result);
         }
