@@ -74,14 +74,6 @@ public final class RetrySteps {
         return replay != null && replay.topic.equals(topic) ? replay : of(topic);
     }
 
-    /**
-     * {@return the step for a record that has failed in this input, replay or retry topic; null after the last step}
-     */
-    public @Nullable Step after(String topic) {
-        int next = indexOf(topic) + 1;
-        return next < steps.size() ? steps.get(next) : null;
-    }
-
     private int indexOf(String topic) {
         int index = steps.size() - 1;
         while (index >= 0 && !steps.get(index).topic.equals(topic)) {
