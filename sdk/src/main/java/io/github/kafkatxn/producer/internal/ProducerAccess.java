@@ -5,6 +5,7 @@ import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnResult;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -23,6 +24,8 @@ public final class ProducerAccess {
         ClientSettings client(ProducerSettings settings);
 
         void silenceAborts(TransactionalProducer<?, ?> producer);
+
+        TxnResult<?> checkReady(TransactionalProducer<?, ?> producer);
 
         @Nullable
         String failedTopic(Transaction<?, ?> transaction, TxnError error);
@@ -56,6 +59,11 @@ public final class ProducerAccess {
         TransactionalProducer<K, V> producer = TransactionalProducer.create(settings, keySerializer, valueSerializer);
         accessor().silenceAborts(producer);
         return producer;
+    }
+
+    /** {@return a success if the producer can begin a transaction now} Sends no request, and does not block. */
+    public static TxnResult<?> checkReady(TransactionalProducer<?, ?> producer) {
+        return accessor().checkReady(producer);
     }
 
     /**
