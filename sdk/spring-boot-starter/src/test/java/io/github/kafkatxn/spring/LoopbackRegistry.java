@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.util.Map;
+import java.util.List;
 import org.apache.avro.Schema;
 
 /**
@@ -13,6 +13,9 @@ import org.apache.avro.Schema;
  * itself needs Docker.
  */
 final class LoopbackRegistry implements AutoCloseable {
+    static final int CONTENT_ID = 7;
+    static final int GLOBAL_ID = 9;
+
     private static final String API = "/apis/registry/v3";
 
     /** How the registry treats a request. */
@@ -29,12 +32,13 @@ final class LoopbackRegistry implements AutoCloseable {
 
     LoopbackRegistry(Schema schema) throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        Map.of(
-                        "/groups",
-                                "{\"version\":{\"artifactId\":\"invoices-value\",\"version\":\"1\",\"contentId\":7,\"globalId\":7}}",
-                        "/ids/contentIds/7", schema.toString(),
-                        "/ids/contentIds/7/references", "[]")
-                .forEach(this::serve);
+        String version = "{\"artifactId\":\"invoices-value\",\"version\":\"1\",\"contentId\":%d,\"globalId\":%d}"
+                .formatted(CONTENT_ID, GLOBAL_ID);
+        serve("/groups", "{\"version\":" + version + "}");
+        for (String id : List.of("/ids/contentIds/" + CONTENT_ID, "/ids/globalIds/" + GLOBAL_ID)) {
+            serve(id, schema.toString());
+            serve(id + "/references", "[]");
+        }
         server.start();
     }
 

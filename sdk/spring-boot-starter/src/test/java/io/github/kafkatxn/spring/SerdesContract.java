@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.apicurio.registry.serde.avro.AvroSerde;
 import io.github.kafkatxn.processor.Topic;
+import io.github.kafkatxn.serde.Configured;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -92,6 +93,18 @@ abstract class SerdesContract {
                     invoices,
                     new GenericRecordBuilder(INVOICE).set("cents", 250L).build(),
                     "spring.kafka.properties.apicurio.registry.auto-register=true",
+                    "spring.kafka.properties.apicurio.registry.url=" + registry.url());
+        }
+    }
+
+    @Test
+    void ownSettingsTakePrecedenceOverThoseOfSpring() throws IOException {
+        try (LoopbackRegistry registry = new LoopbackRegistry(INVOICE)) {
+            Map<String, Object> own = Map.of("apicurio.registry.auto-register", true);
+            assertRoundTrip(
+                    Topic.of("own-invoices", Serdes::String, Configured.serde(AvroSerde<GenericRecord>::new, own)),
+                    new GenericRecordBuilder(INVOICE).set("cents", 250L).build(),
+                    "spring.kafka.properties.apicurio.registry.auto-register=false",
                     "spring.kafka.properties.apicurio.registry.url=" + registry.url());
         }
     }

@@ -12,9 +12,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.serialization.Deserializer;
-import org.apache.kafka.common.serialization.ListDeserializer;
 import org.apache.kafka.common.serialization.Serde;
-import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
 
@@ -156,32 +154,14 @@ public final class TopicSerdes implements AutoCloseable {
         Serde<V> value = null;
         try {
             key = topic.newKeySerde();
-            configure(key, true);
+            RecordData.configureSerde(key, properties, true);
             value = topic.newValueSerde();
-            configure(value, false);
+            RecordData.configureSerde(value, properties, false);
             return new OfTopic<>(topic, key, value);
         } catch (Exception e) {
             Closing.quietly(key, "key serde");
             Closing.quietly(value, "value serde");
             throw SerdeException.of(topic.toString(), owner, e);
-        }
-    }
-
-    /**
-     * Kafka's list serde rejects {@code configure} if it was created with an element serde, so this method configures
-     * the innermost element serde.
-     */
-    private void configure(Serde<?> serde, boolean isKey) {
-        // Serdes.serdeFrom returns a WrapperSerde, which only passes the call to its two parts.
-        if (serde instanceof Serdes.ListSerde<?> || serde.getClass() == Serdes.WrapperSerde.class) {
-            RecordData.configure(serde.serializer(), properties, isKey);
-            Deserializer<?> deserializer = serde.deserializer();
-            while (deserializer instanceof ListDeserializer<?> list && list.innerDeserializer() != null) {
-                deserializer = list.innerDeserializer();
-            }
-            deserializer.configure(new HashMap<>(properties), isKey);
-        } else {
-            serde.configure(new HashMap<>(properties), isKey);
         }
     }
 
