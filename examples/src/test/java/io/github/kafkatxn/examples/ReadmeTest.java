@@ -38,7 +38,7 @@ class ReadmeTest {
             + "|PaymentService|PaymentProcessor|PaymentLoop|ListApp|Numbering"
             + "|ShareWorker|ShareWorkerMockTest|PayOrders|PayOrdersWithKafkaProducer|ProducerRecipesTest"
             + "|Bank|BookedIds|MissingOutputs|BankOnMySqlContract"
-            + "|LocalKafka|OrderController|PaymentsApplication|SerdesContract|DatabaseTest"
+            + "|LocalKafka|OrderController|PaymentsApplication|SerdesContract|SerdesGuideTest|DatabaseTest"
             + "|AgentApplication|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|Payments|PaymentsCheckTest"
             + "|Invoices|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
 
