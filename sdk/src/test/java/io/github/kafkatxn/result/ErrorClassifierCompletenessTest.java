@@ -125,6 +125,10 @@ class ErrorClassifierCompletenessTest {
         assertThat(constantsOf("common/security/oauthbearer/internals/secured/HttpJwtRetriever"))
                 .contains("UnretryableException");
 
+        // LoopErrors
+        assertThat(constantsOf("clients/consumer/internals/CompletedFetch"))
+                .contains(" If needed, please seek past the record to continue consumption.");
+
         // AdminOwner
         String admin = "clients/admin/KafkaAdminClient";
         assertThat(constantsOf(admin + "$AdminClientRunnable")).contains("AdminClient is closing");

@@ -1,0 +1,151 @@
+package io.github.kafkatxn.contract.environment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.ClusterSettings;
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.TopicRecord;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.BiFunction;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A later kafka-clients has renamed internals that the reference lists. The programs behave as its tables say. */
+@Tag("exhaustive")
+class RenamedInternalsTest {
+    private static final Path REFERENCE = Path.of("../../sdk/docs/reference/kafka-internals.md");
+    private static final Pattern NAME = Pattern.compile("`([^`]+)`");
+
+    @AutoClose("shutdownNow")
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+
+    /** Some internals, and the cell of the reference that says what happens without them. */
+    private record Row(List<String> names, String without) {
+        boolean stopsAcknowledgements() {
+            return without.contains("Share acknowledgements in a transaction fail.");
+        }
+
+        @Override
+        public String toString() {
+            return String.join(", ", names);
+        }
+    }
+
+    @Test
+    void withoutARenamedInternalAllProgramsWork() throws Exception {
+        check(new Row(List.of(), ""), 2);
+    }
+
+    @Test
+    void theSdkUsesEachListedName() throws IOException {
+        List<String> names = namesOf(rows().stream());
+
+        assertThat(RenamedInternalsLoader.usedBySdk(names)).isNotEmpty().containsAll(names);
+    }
+
+    @Test
+    void allInternalsThatNoProgramNeedsAreRenamed() throws Exception {
+        check(new Row(namesOf(rows().stream().filter(row -> !row.stopsAcknowledgements())), ""), 2);
+    }
+
+    @ParameterizedTest
+    @MethodSource("rowsThatStopAcknowledgements")
+    void theInternalsOfOneRowAreRenamed(Row row) throws Exception {
+        check(row, 2);
+    }
+
+    @ParameterizedTest
+    @MethodSource("eachNameWithBothTransactionVersions")
+    @Tag("nightly")
+    void oneInternalIsRenamed(Row row, int transactionVersion) throws Exception {
+        check(row, transactionVersion);
+    }
+
+    /** {@return the rows of the tables of fields, classes and metrics} */
+    private static List<Row> rows() throws IOException {
+        List<Row> rows = new ArrayList<>();
+        boolean listsInternals = false;
+        for (String line : Files.readAllLines(REFERENCE)) {
+            if (line.startsWith("## ")) {
+                listsInternals = line.equals("## Fields") || line.equals("## Classes and metrics");
+            } else if (listsInternals && line.startsWith("| ") && line.contains("`")) {
+                String[] cells = line.split("\\|", -1);
+                List<String> names = NAME.matcher(cells[1])
+                        .results()
+                        .map(name -> name.group(1))
+                        .toList();
+                assertThat(names).as(line).isNotEmpty();
+                rows.add(new Row(names, cells[cells.length - 2]));
+            }
+        }
+        rows.removeIf(row -> row.without().contains("The SDK does not run."));
+        return rows;
+    }
+
+    private static List<String> namesOf(Stream<Row> rows) {
+        return rows.flatMap(row -> row.names().stream()).distinct().toList();
+    }
+
+    static Stream<Row> rowsThatStopAcknowledgements() throws IOException {
+        return rows().stream().filter(Row::stopsAcknowledgements);
+    }
+
+    static Stream<Arguments> eachNameWithBothTransactionVersions() throws IOException {
+        return rows().stream()
+                .flatMap(row -> row.names().stream().map(name -> new Row(List.of(name), row.without())))
+                .flatMap(row -> Stream.of(Arguments.of(row, 2), Arguments.of(row, 1)));
+    }
+
+    private void check(Row row, int transactionVersion) throws Exception {
+        List<String> programs = new ArrayList<>(List.of("producer", "loop", "processor", "ledger"));
+        ClusterSettings.Builder settings = ClusterSettings.builder().transactionVersion(transactionVersion);
+        if (transactionVersion == 2) {
+            settings.shareVersion(3);
+            programs.add("acknowledgements");
+        }
+        try (var loader = new RenamedInternalsLoader(CopyPrograms.class, row.names());
+                var kafka = ReferenceCluster.start(settings.build())) {
+            @SuppressWarnings("unchecked") // The loader has its own copy of the class.
+            var copy = (BiFunction<ReferenceCluster, String, Optional<String>>)
+                    loader.loadClass(CopyPrograms.class.getName())
+                            .getConstructor()
+                            .newInstance();
+            Map<String, Future<Optional<String>>> runs = new LinkedHashMap<>();
+            programs.forEach(program -> runs.put(program, threads.submit(() -> copy.apply(kafka, program))));
+
+            for (var run : runs.entrySet()) {
+                String program = run.getKey();
+                Optional<String> stopReason = run.getValue().get();
+                List<TopicRecord> outputs = kafka.records(program);
+                if (program.equals("acknowledgements") && row.stopsAcknowledgements()) {
+                    assertThat(stopReason).as(program).get().asString().contains("kafka-clients");
+                    assertThat(outputs).as(program).isEmpty();
+                } else {
+                    assertThat(stopReason).as(program).isEmpty();
+                    assertThat(outputs)
+                            .as(program)
+                            .extracting(TopicRecord::value)
+                            .containsExactly("a", "b");
+                }
+                assertThat(kafka.records(program + "-dead")).as(program).isEmpty();
+            }
+            kafka.faults().verifyUsed();
+        }
+    }
+}
