@@ -36,6 +36,15 @@ final class TimeoutAdvice {
                 + " transaction; a processor and an outbox do this by themselves. With slow brokers, increase request.timeout.ms (now "
                 + properties.get(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG) + "), max.block.ms (now "
                 + settings.maxBlock().toMillis() + ") and delivery.timeout.ms (now "
-                + properties.get(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG) + ").";
+                + properties.get(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG)
+                + "). If this happens after a quiet period, a load balancer or a firewall may have"
+                + " dropped the idle connection: set connections.max.idle.ms (now " + maxIdle(properties)
+                + ") a minute below its idle timeout.";
+    }
+
+    private static String maxIdle(Map<String, Object> properties) {
+        String name = ProducerConfig.CONNECTIONS_MAX_IDLE_MS_CONFIG;
+        return String.valueOf(properties.getOrDefault(
+                name, ProducerConfig.configDef().defaultValues().get(name)));
     }
 }

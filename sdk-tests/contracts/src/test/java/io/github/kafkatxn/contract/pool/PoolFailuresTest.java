@@ -43,6 +43,7 @@ import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,6 +81,33 @@ class PoolFailuresTest extends ProducerFixture {
 
         @Override
         public void close() {}
+    }
+
+    /** A load balancer has forgotten the idle connection. It drops each request, and closes neither end. */
+    @ParameterizedTest
+    @CsvSource({", 540000", "180000, 180000"})
+    void aRequestWithoutAResponseNamesTheIdleTimeOfConnections(@Nullable Integer configured, int named) {
+        String out = topic("out");
+        ProducerSettings.Builder settings = defaults();
+        if (configured != null) {
+            settings.property("connections.max.idle.ms", configured);
+        }
+        try (TransactionPool<String, String> pool = pool(settings, 1)) {
+            assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
+            FaultRule forgotten =
+                    cluster().faults().on(ApiKey.PRODUCE).topic(out).hold();
+
+            BatchResult result = send(pool, Duration.ofSeconds(3), out, "b");
+
+            forgotten.awaitHit();
+            forgotten.release();
+            assertThat(result)
+                    .isInstanceOfSatisfying(
+                            NotCommitted.class,
+                            failed -> assertThat(failed.error().message())
+                                    .contains("load balancer", "connections.max.idle.ms (now " + named + ")")
+                                    .contains("in-sync replicas"));
+        }
     }
 
     /** Four calls write to a partition whose replicas are not in sync. No timeout frees their producers. */
