@@ -15,8 +15,9 @@
  * <p>To write from many threads, start at {@link io.github.kafkatxn.producer.TransactionPool}. To control each
  * transaction, and to add offsets or share acknowledgements, start at
  * {@link io.github.kafkatxn.producer.TransactionalProducer}. Both take
- * {@link io.github.kafkatxn.producer.ProducerSettings}. For a loop that recovers by itself, see the package
- * {@code io.github.kafkatxn.loop}.
+ * {@link io.github.kafkatxn.producer.ProducerSettings}. After a failed transaction,
+ * {@link io.github.kafkatxn.producer.Consumers#rewind} seeks your consumer back. For a loop that recovers by itself,
+ * see the package {@code io.github.kafkatxn.loop}.
  */
 @NullMarked
 package io.github.kafkatxn.producer;

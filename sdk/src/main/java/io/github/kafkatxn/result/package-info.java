@@ -3,10 +3,8 @@
  * an error with a category of KIP-1050, and with the action that your code must take next.
  *
  * <pre>{@code
- * TxnResult<TransactionStats> result = transaction.commit();
- * while (result.action().equals(Optional.of(Action.RETRY_CALL))) {
- *     result = transaction.commit(); // no response yet, so an abort is not allowed
- * }
+ * // After a commit without a response, an abort is not allowed. repeat() commits again.
+ * TxnResult<TransactionStats> result = TxnResult.repeat(transaction::commit, () -> running);
  * result.error().ifPresent(error -> log.warn("{}: {}", error.action(), error.message()));
  * }</pre>
  *

@@ -6,13 +6,16 @@
  * var consumer = TransactionalShareConsumer.createStrict(properties, keys, values).orElseThrow();
  * consumer.subscribe(List.of("jobs"));
  * var jobs = consumer.poll(Duration.ofMillis(100));
- * var transaction = producer.beginTransaction().orElseThrow();
- * jobs.forEach(job -> transaction.send(new ProducerRecord<>("results", job.key(), work(job.value()))));
- * var member = consumer.shareGroupMetadata().orElseThrow();
- * jobs.forEach(job -> consumer.acknowledge(job, AcknowledgeType.ACCEPT));
- * var acknowledgements = consumer.acknowledgementsForTransaction().orElseThrow();
- * transaction.sendShareAcknowledgementsToTransaction(acknowledgements, member).orElseThrow();
- * transaction.commit().orElseThrow();
+ * try (var transaction = producer.beginTransaction().orElseThrow()) {
+ *     jobs.forEach(job -> transaction.send(new ProducerRecord<>("results", job.key(), work(job.value()))));
+ *     jobs.forEach(job -> consumer.acknowledge(job, AcknowledgeType.ACCEPT));
+ *     var taken = consumer.acknowledgementsForTransaction().orElseThrow();
+ *     transaction.sendShareAcknowledgementsToTransaction(taken, consumer.shareGroupMetadata().orElseThrow());
+ *     TxnResult.repeat(transaction::commit, () -> running).error().ifPresent(error -> {
+ *         consumer.takeBack(taken);
+ *         // Follow error.action(). Then release the jobs if error.locksLost(), and otherwise process them again.
+ *     });
+ * }
  * }</pre>
  *
  * <p>Start at {@link io.github.kafkatxn.share.TransactionalShareConsumer}. KIP-1289 is a draft that no released broker

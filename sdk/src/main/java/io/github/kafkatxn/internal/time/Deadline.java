@@ -2,6 +2,7 @@ package io.github.kafkatxn.internal.time;
 
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -91,5 +92,13 @@ public record Deadline(long startNanos, Duration limit) {
 
     private interface TimedWait {
         void atMost(long nanos) throws InterruptedException;
+    }
+
+    /** {@return true when this deadline has passed; false as soon as the thread is interrupted} The flag stays set. */
+    public boolean awaitUnlessInterrupted() {
+        while (!hasPassed() && !Thread.currentThread().isInterrupted()) {
+            LockSupport.parkNanos(remaining().toNanos());
+        }
+        return !Thread.currentThread().isInterrupted();
     }
 }

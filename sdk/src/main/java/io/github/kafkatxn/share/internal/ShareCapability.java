@@ -99,7 +99,7 @@ public final class ShareCapability {
                     .detail("The consumer could not ask the brokers whether they support KIP-1289.")
                     .nextStep(
                             error.action() == Action.RETRY_CALL
-                                    ? "call createStrict again."
+                                    ? "call createStrict again. TxnResult.repeat does that."
                                     : Advice.forCaller(error, Advice.Caller.PROCESSOR)
                                             .nextStep())
                     .build());
@@ -111,7 +111,7 @@ public final class ShareCapability {
                 + " transaction (KIP-1289), because it does not have " + missing);
         return ErrorBuilder.from(ErrorClassifier.classify(Operation.SEND_SHARE_ACKNOWLEDGEMENTS, cause, Condition.NEW))
                 .nextStep(
-                        "use a ShareProcessor with a ledger (ledgerTopicPrefix), which is exactly-once on released brokers.")
+                        "use a ShareProcessor with a ledger (ledgerTopicPrefix), which is exactly-once on released brokers. To try the draft, start the local server with --share-version 3, or the reference cluster with shareVersion 3.")
                 .build();
     }
 

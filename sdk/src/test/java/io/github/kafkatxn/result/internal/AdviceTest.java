@@ -1,19 +1,32 @@
 package io.github.kafkatxn.result.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.RecreatedTopicException;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.internal.Advice.Caller;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.stream.Stream;
 import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InvalidRecordStateException;
+import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.TransactionAbortableException;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class AdviceTest {
     private static final String CREDENTIALS =
@@ -44,7 +57,57 @@ class AdviceTest {
     @Test
     void theCallerOfRecreateRepeatsThatCall() {
         assertThat(nextStep(error(Operation.INIT, new TimeoutException("late")), Caller.RECREATE))
-                .isEqualTo("call recreate again.");
+                .isEqualTo("call recreate again. TxnResult.repeat does that.");
+    }
+
+    static Stream<Arguments> calls() {
+        return Stream.of(
+                arguments(error(Operation.INIT, new TimeoutException("late")), "TxnResult.repeat"),
+                arguments(error(Operation.SEND, new TransactionAbortableException("")), "Consumers.rewind"),
+                arguments(
+                        error(
+                                Operation.SEND_OFFSETS,
+                                new RecreatedTopicException("in", Uuid.randomUuid(), Uuid.randomUuid())),
+                        "Consumers.rewind"),
+                arguments(error(Operation.COMMIT, new ProducerFencedException("")), "recreate() and Consumers.rewind"),
+                arguments(error(Operation.INIT, new ProducerFencedException("")), "is recreate()"),
+                arguments(
+                        error(Operation.SEND_SHARE_ACKNOWLEDGEMENTS, new InvalidRecordStateException("")),
+                        "locksLost()"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("calls")
+    void onlyTheCallerOfAProducerReadsTheCallOfAnAction(TxnError error, String call) {
+        assertThat(error.nextStep()).contains(call);
+        assertThat(nextStep(error, Caller.POOL)).doesNotContain(call);
+        assertThat(nextStep(error, Caller.PROCESSOR)).doesNotContain(call);
+        assertThat(Advice.forShareGroup(error).nextStep()).doesNotContain("rewind");
+    }
+
+    @Test
+    void locksAreLostExactlyIfTheNextStepSaysToRelease() {
+        List<TxnError> lost = new ArrayList<>();
+        for (Operation operation : Operation.values()) {
+            for (Errors code : EnumSet.complementOf(EnumSet.of(Errors.NONE))) {
+                TxnError error = error(operation, code.exception("text"));
+                assertThat(error.locksLost())
+                        .as(error.message())
+                        .isEqualTo(error.nextStep().contains("RELEASE"));
+                if (error.locksLost() && operation == Operation.SEND_SHARE_ACKNOWLEDGEMENTS) {
+                    lost.add(error);
+                }
+            }
+        }
+
+        assertThat(lost)
+                .map(error -> Errors.forException(error.cause()))
+                .containsExactlyInAnyOrder(
+                        Errors.INVALID_RECORD_STATE,
+                        Errors.UNKNOWN_MEMBER_ID,
+                        Errors.GROUP_ID_NOT_FOUND,
+                        Errors.UNKNOWN_TOPIC_ID,
+                        Errors.UNKNOWN_TOPIC_OR_PARTITION);
     }
 
     @Test
