@@ -44,6 +44,8 @@ class ClusterCommandIT {
                 "num.partitions=3",
                 "--property",
                 "group.min.session.timeout.ms=6000",
+                "--share-version",
+                "3",
                 "--share-group",
                 "workers");
         try (BufferedReader output = command.inputReader(StandardCharsets.UTF_8)) {
@@ -58,6 +60,8 @@ class ClusterCommandIT {
                         .hasEntrySatisfying(
                                 "payments",
                                 payments -> assertThat(payments.partitions()).hasSize(3));
+                assertThat(admin.describeFeatures().featureMetadata().get().finalizedFeatures())
+                        .containsKey("kip1289.draft.version");
                 var workers = new ConfigResource(ConfigResource.Type.GROUP, "workers");
                 assertThat(admin.describeConfigs(List.of(workers)).all().get())
                         .hasEntrySatisfying(
@@ -106,6 +110,7 @@ class ClusterCommandIT {
                     --ui=70000               | port of the web page is 70000: it must be from 0 to 65535
                     --data=pom.xml           | cannot create the data folder pom.xml: a file has this name
                     --property=num.partitions=0 | num.partitions is 0: it must be from 1 to 9999
+                    --share-version=4        | shareVersion is 4: it must be from 0 to 3
                     --ports=1                | Unknown option: '--ports=1'
                     """)
     void mistakesLeadToOneSentence(String options, String message) throws Exception {
