@@ -1,5 +1,7 @@
 package quickstart;
 
+import static io.github.kafkatxn.result.TxnResult.repeat;
+
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
@@ -8,10 +10,8 @@ import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -55,7 +55,7 @@ public final class ProducerApp {
                 "auto.offset.reset", "earliest");
         try (var consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
                 var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
-            repeat(producer::init, running);
+            check(repeat(producer::init, running));
             Uuid ordersId = topicId(servers, "orders"); // before the first poll, so that no record is older than the id
             consumer.subscribe(List.of("orders"));
             while (running.getAsBoolean()) {
@@ -64,12 +64,12 @@ public final class ProducerApp {
                     continue;
                 }
                 var member = consumer.groupMetadata(); // right after poll(), so that a rebalance fails the offsets
-                try (var transaction = repeat(producer::beginTransaction, running)) {
+                try (var transaction = check(producer.beginTransaction())) {
                     for (var order : orders) {
                         transaction.send(new ProducerRecord<>("payments", order.key(), "paid " + order.value()));
                     }
                     transaction.sendOffsetsToTransaction(orders.nextOffsets(), member, Map.of("orders", ordersId));
-                    repeat(transaction::commit, running); // also fails if a record or the offsets have failed
+                    check(repeat(transaction::commit, running)); // also fails if a record or the offsets have failed
                     System.out.println("Success: " + orders.count() + " orders, offsets by "
                             + transaction.offsetsPath().orElseThrow());
                 }
@@ -77,17 +77,12 @@ public final class ProducerApp {
         }
     }
 
-    /** Calls again while the action is {@code RETRY_CALL}. Throws a {@link TxnException} for any other failure. */
-    private static <T> T repeat(Supplier<TxnResult<T>> call, BooleanSupplier running) {
-        while (true) {
-            TxnResult<T> result = call.get();
-            result.error()
-                    .ifPresent(error ->
-                            System.out.println(kind(result) + ", " + error.action() + ": " + error.description()));
-            if (!result.action().equals(Optional.of(Action.RETRY_CALL)) || !running.getAsBoolean()) {
-                return result.orElseThrow();
-            }
-        }
+    /** Returns the value of a success. Prints a failure, and throws it as a {@link TxnException}. */
+    private static <T> T check(TxnResult<T> result) {
+        result.error()
+                .ifPresent(
+                        error -> System.out.println(kind(result) + ", " + error.action() + ": " + error.description()));
+        return result.orElseThrow();
     }
 
     /** The five kinds of failure (KIP-1050) say what has happened. Only the action says what to do next. */

@@ -1,11 +1,13 @@
 package io.github.kafkatxn.examples;
 
+import static io.github.kafkatxn.producer.Consumers.rewind;
+import static io.github.kafkatxn.result.TxnResult.repeat;
+
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
-import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
@@ -25,9 +26,7 @@ import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -72,9 +71,7 @@ public final class ActionFollower {
         Map<String, Object> properties = new HashMap<>(consumerProperties);
         properties.put("enable.auto.commit", false); // otherwise a failure loses records
         properties.put("isolation.level", "read_committed");
-        properties.put("auto.offset.reset", "earliest");
-        // With the other protocol, committed() can return null instead of a timeout, and the seek would repeat records.
-        properties.put("group.protocol", "classic");
+        properties.putIfAbsent("auto.offset.reset", "earliest");
         this.consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
         consumer.subscribe(List.of(topic));
     }
@@ -124,79 +121,87 @@ public final class ActionFollower {
      * @throws IllegalStateException if a person must change something. The message names it
      */
     void run() {
-        Runnable next = () -> repeat(producer::init); // the next step: init, a batch, or recovery
         try (consumer) {
+            follow(call(producer::init));
             while (running.getAsBoolean()) {
-                try {
-                    next.run();
-                    next = this::processBatch;
-                } catch (TxnException e) {
-                    next = () -> recover(e.error());
+                ConsumerRecords<String, String> records = poll();
+                TxnResult<?> result = process(records);
+                if (!follow(result)) {
+                    return;
                 }
+                if (!result.isSuccess()) {
+                    // The error of the transaction says where to seek, also if its recovery has had errors too.
+                    rewind(consumer, records, result.error().orElseThrow(), running);
+                }
+            }
+        } catch (TimeoutException e) {
+            if (running.getAsBoolean()) { // otherwise the stop has ended the wait of rewind
+                throw e;
             }
         } finally {
             producer.close();
         }
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // if a record or the offsets cannot be sent, the commit fails
-    private void processBatch() {
-        ConsumerRecords<String, String> records;
+    private ConsumerRecords<String, String> poll() {
         try {
-            records = consumer.poll(Duration.ofMillis(100));
+            return consumer.poll(Duration.ofMillis(100));
         } catch (TimeoutException e) {
-            return; // the group coordinator is unavailable
+            return ConsumerRecords.empty(); // the group coordinator is unavailable
         }
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // if a record or the offsets cannot be sent, the commit fails
+    private TxnResult<?> process(ConsumerRecords<String, String> records) {
         if (records.isEmpty()) {
-            return;
+            return TxnResult.success(records);
         }
         ConsumerGroupMetadata member = consumer.groupMetadata(); // later, the consumer may have lost these records
         List<ProducerRecord<String, String>> outputs = new ArrayList<>();
         records.forEach(record -> outputs.add(transform.apply(record)));
-        transaction = repeat(producer::beginTransaction); // not earlier: transaction.timeout.ms limits a transaction
+        var begun = call(producer::beginTransaction); // not earlier: transaction.timeout.ms limits a transaction
+        if (!begun.isSuccess()) {
+            return begun;
+        }
+        transaction = begun.orElseThrow();
         outputs.forEach(transaction::send);
         transaction.sendOffsetsToTransaction(records.nextOffsets(), member);
-        repeat(transaction::commit);
+        return call(transaction::commit);
     }
 
-    private void recover(TxnError error) {
-        LockSupport.parkNanos(PAUSE.toNanos()); // a temporary cause needs time to pass
-        switch (error.action()) {
-            case RETRY_CALL -> {} // repeat() has called again, until the loop was stopped
-            case ABORT_AND_REPLAY, ABORT_AND_RESET_POSITIONS -> repeat(Objects.requireNonNull(transaction)::abort);
-            case RECREATE -> producer = repeat(producer::recreate);
-            case STOP -> throw new IllegalStateException(error.message(), error.cause());
-        }
-        while (running.getAsBoolean() && !seekToCommittedOffsets()) {
-            LockSupport.parkNanos(PAUSE.toNanos());
-        }
-    }
-
-    /** Returns false while the coordinator is unavailable. */
-    private boolean seekToCommittedOffsets() {
-        try {
-            Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(consumer.assignment());
-            for (TopicPartition partition : consumer.assignment()) { // the consumer may have lost some meanwhile
-                OffsetAndMetadata offset = committed.get(partition);
-                if (offset != null) {
-                    consumer.seek(partition, offset);
-                } else if (committed.containsKey(partition)) {
-                    consumer.seekToBeginning(List.of(partition));
-                }
+    /** Follows actions until the producer can begin a transaction. Returns false if the loop is stopped before. */
+    private boolean follow(TxnResult<?> first) {
+        TxnResult<?> result = first;
+        while (!result.isSuccess()) {
+            if (!running.getAsBoolean()) {
+                return false;
             }
-            return true;
-        } catch (TimeoutException e) {
-            return false;
+            LockSupport.parkNanos(PAUSE.toNanos()); // a temporary cause needs time to pass
+            TxnError error = result.error().orElseThrow();
+            result = switch (error.action()) {
+                case ABORT_AND_REPLAY, ABORT_AND_RESET_POSITIONS -> call(Objects.requireNonNull(transaction)::abort);
+                case RECREATE -> recreate();
+                // While the loop runs, repeat returns RETRY_CALL only after an interrupt.
+                case RETRY_CALL, STOP -> throw new IllegalStateException(error.message(), error.cause());
+            };
         }
+        return true;
     }
 
-    private <T> T repeat(Supplier<TxnResult<T>> call) {
-        while (true) {
-            TxnResult<T> result = call.get();
-            result.error().ifPresent(onFailure);
-            if (!result.action().equals(Optional.of(Action.RETRY_CALL)) || !running.getAsBoolean()) {
-                return result.orElseThrow();
-            }
+    private TxnResult<?> recreate() {
+        var next = call(producer::recreate);
+        if (next.isSuccess()) {
+            producer = next.orElseThrow();
         }
+        return next;
+    }
+
+    private <T> TxnResult<T> call(Supplier<TxnResult<T>> call) {
+        return repeat(() -> reported(call.get()), running);
+    }
+
+    private <T> TxnResult<T> reported(TxnResult<T> result) {
+        result.error().ifPresent(onFailure);
+        return result;
     }
 }

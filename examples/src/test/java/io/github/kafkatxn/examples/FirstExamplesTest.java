@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,11 +14,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The programs that open the README and the guides do what those pages show. Each runs in its own process. */
 @WithKafka
@@ -63,6 +68,40 @@ class FirstExamplesTest {
         assertThat(Files.readAllLines(folder.resolve("output"))).contains("HTTP status 200");
         assertThat(values("debits")).containsExactly("100");
         assertThat(values("credits")).containsExactly("100");
+    }
+
+    @Test
+    void theProducerOfTheGuidePaysAnOrder() throws Exception {
+        kafka.produce("orders", "alice", "100");
+
+        processOrders(start(PayOrders.class, "a"));
+
+        assertThat(values("payments")).containsExactly("paid 100");
+    }
+
+    /** The stop ends the wait of {@code rewind}, which then throws. */
+    @ParameterizedTest
+    @ValueSource(classes = {PayOrders.class, ActionFollower.class})
+    void aStopDuringAnOutagePrintsNoStackTrace(Class<?> program) throws Exception {
+        FaultRule produce = kafka.faults().on(ApiKey.PRODUCE).topic("payments").hold();
+        kafka.produce("orders", "alice", "100");
+        Process application = start(program, "a");
+        try {
+            produce.awaitHit();
+            kafka.faults().on(ApiKey.END_TXN).answerWith(Errors.TRANSACTION_ABORTABLE);
+            FaultRule outage =
+                    kafka.faults().on(ApiKey.OFFSET_FETCH).everyTime().answerWith(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+            produce.release();
+            outage.awaitHit();
+            application.destroy();
+
+            assertThat(application.waitFor()).isEqualTo(AFTER_SIGTERM);
+        } finally {
+            application.destroyForcibly();
+        }
+        assertThat(Files.readString(folder.resolve("output")))
+                .contains("TransactionAbortable")
+                .doesNotContain("\tat ");
     }
 
     private void paysOnlyTheValidOrder(Process application) throws Exception {

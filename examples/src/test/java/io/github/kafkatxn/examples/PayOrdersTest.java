@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -60,10 +59,6 @@ class PayOrdersTest {
             order("aborted before the group has an offset");
             awaitPayments();
             assertThat(abort.hits()).isOne();
-            assertThat(admin.listGroups().all().get())
-                    .as("a consumer whose committed() never hides a timeout")
-                    .singleElement()
-                    .satisfies(group -> assertThat(group.type()).contains(GroupType.CLASSIC));
 
             ofProducer(ApiKey.END_TXN).closeAfterHandling();
             order("its response is lost");
@@ -141,8 +136,6 @@ class PayOrdersTest {
                 TIMEOUT_MILLIS,
                 "request.timeout.ms",
                 TIMEOUT_MILLIS + 300,
-                "group.protocol",
-                "consumer",
                 "heartbeat.interval.ms",
                 500,
                 "fetch.max.wait.ms",

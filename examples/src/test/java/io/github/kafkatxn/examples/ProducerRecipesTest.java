@@ -3,6 +3,7 @@ package io.github.kafkatxn.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
@@ -10,6 +11,7 @@ import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.metrics.TransactionMetrics;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
+import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorClassifier;
@@ -22,15 +24,20 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.TransactionAbortableException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -100,6 +107,34 @@ class ProducerRecipesTest {
             assertThat(registry.getMeters())
                     .anyMatch(meter -> meter.getId().getName().startsWith("kafka.txn.")
                             && meter.measure().iterator().next().getValue() == 1);
+        }
+    }
+
+    @Test
+    void aTestCanForceTheFallbackToVersion5() {
+        var registry = new SimpleMeterRegistry();
+        var older = ClusterSettings.builder()
+                .maxVersion(ApiKey.TXN_OFFSET_COMMIT, 5)
+                .build();
+        try (var kafka = ReferenceCluster.start(older);
+                var metrics = TransactionMetrics.create(registry);
+                var producer = ready(settings(kafka).listener(metrics));
+                var consumer = new KafkaConsumer<>(
+                        Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "payment-service"),
+                        new StringDeserializer(),
+                        new StringDeserializer())) {
+            kafka.createTopics("orders", "payments");
+            var transaction = withPayment(producer);
+            transaction.sendOffsetsToTransaction(
+                    Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(1)), consumer.groupMetadata());
+            transaction.commit().orElseThrow();
+
+            assertThat(transaction.offsetsPath()).contains(OffsetsPath.OLD_COORDINATOR);
+            assertThat(registry.get("kafka.txn.offsets")
+                            .tag("path", "old_coordinator")
+                            .counter()
+                            .count())
+                    .isOne();
         }
     }
 

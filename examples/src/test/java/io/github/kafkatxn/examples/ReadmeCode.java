@@ -8,14 +8,12 @@ import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.producer.TransactionalProducer;
-import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnResult;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Serdes;
@@ -31,14 +29,12 @@ final class ReadmeCode {
     private ReadmeCode() {}
 
     @SuppressWarnings("FutureReturnValueIgnored") // If a record cannot be sent, the commit fails.
-    static void transfer(TransactionalProducer<String, String> producer) {
+    static void transfer(TransactionalProducer<String, String> producer, boolean running) {
         try (var transaction = producer.beginTransaction().orElseThrow()) {
             transaction.send(new ProducerRecord<>("debits", "A-1", "100"));
             transaction.send(new ProducerRecord<>("credits", "B-1", "100"));
-            TxnResult<TransactionStats> result = transaction.commit();
-            while (result.action().equals(Optional.of(Action.RETRY_CALL))) {
-                result = transaction.commit(); // It may be committed already, so an abort would be wrong.
-            }
+            // Without a response it may be committed already, so repeat() commits again instead of aborting.
+            TxnResult<TransactionStats> result = TxnResult.repeat(transaction::commit, () -> running);
             result.orElseThrow(); // Each other failure names its action too, such as RECREATE.
         }
     }

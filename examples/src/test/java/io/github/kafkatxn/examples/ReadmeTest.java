@@ -100,6 +100,7 @@ class ReadmeTest {
                 "sdk/docs/processors.md",
                 "sdk/docs/loop.md",
                 "sdk/docs/pool.md",
+                "sdk/docs/share-acknowledgements.md",
                 "sdk-tests/README.md"
             })
     void theFirstJavaBlockIsAWholeFile(String page, @TempDir Path project) throws IOException {

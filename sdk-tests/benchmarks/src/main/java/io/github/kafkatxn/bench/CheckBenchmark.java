@@ -3,6 +3,7 @@ package io.github.kafkatxn.bench;
 import io.github.kafkatxn.check.Application;
 import io.github.kafkatxn.check.Verdict;
 import io.github.kafkatxn.check.payments.Payments;
+import io.github.kafkatxn.examples.CheckedPayOrders;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -16,6 +17,7 @@ final class CheckBenchmark {
         candidates.put("spring", PeerPayments::spring);
         candidates.put("spring-waiting", PeerPayments::springWaiting);
         candidates.put("streams", PeerPayments::streams);
+        candidates.put("producer", CheckedPayOrders::run);
         candidates.put("loop", Payments::loop);
         candidates.put("processor", Payments::processor);
         Report report = new Report("check");

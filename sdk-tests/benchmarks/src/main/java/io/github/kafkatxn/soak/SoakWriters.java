@@ -104,9 +104,9 @@ final class SoakWriters {
         try {
             while (!stopped) {
                 try {
-                    producer = repeat(initialise).orElseThrow();
+                    producer = TxnResult.repeat(initialise, () -> true).orElseThrow();
                     while (!stopped) {
-                        write(repeat(producer::beginTransaction).orElseThrow());
+                        write(producer.beginTransaction().orElseThrow());
                     }
                 } catch (TxnException e) {
                     if (e.error().action() != Action.RECREATE) {
@@ -128,15 +128,16 @@ final class SoakWriters {
         pause(); // Most faults then begin while the brokers have the records of an open transaction.
         if (number % ABORT_EVERY == 0) {
             check.add(number, "producer, abort", Outcome.NOT_COMMITTED, transaction.transactionalId());
-            repeat(transaction::abort).orElseThrow();
+            TxnResult.repeat(transaction::abort, () -> true).orElseThrow();
             return;
         }
         TxnResult<?> first = transaction.commit();
-        TxnResult<?> last = hasAction(first, Action.RETRY_CALL) ? repeat(transaction::commit) : first;
+        TxnResult<?> last =
+                hasAction(first, Action.RETRY_CALL) ? TxnResult.repeat(transaction::commit, () -> true) : first;
         String writer = outcome(first) == Outcome.IN_DOUBT ? "producer, after a doubt" : "producer";
         check.add(number, writer, outcome(last), transaction.transactionalId() + ": " + last);
         if (hasAction(last, Action.ABORT_AND_REPLAY)) {
-            repeat(transaction::abort).orElseThrow();
+            TxnResult.repeat(transaction::abort, () -> true).orElseThrow();
         } else {
             last.orElseThrow();
         }
@@ -147,15 +148,6 @@ final class SoakWriters {
                 .map(TxnError::inDoubt)
                 .map(inDoubt -> inDoubt ? Outcome.IN_DOUBT : Outcome.NOT_COMMITTED)
                 .orElse(Outcome.COMMITTED);
-    }
-
-    private static <T> TxnResult<T> repeat(Supplier<TxnResult<T>> call) {
-        TxnResult<T> result = call.get();
-        while (hasAction(result, Action.RETRY_CALL)) {
-            pause();
-            result = call.get();
-        }
-        return result;
     }
 
     private static boolean hasAction(TxnResult<?> result, Action action) {
