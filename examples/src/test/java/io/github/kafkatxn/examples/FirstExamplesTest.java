@@ -43,6 +43,15 @@ class FirstExamplesTest {
     }
 
     @Test
+    void theProducerOfTheReadmeWritesADebitAndACredit() throws Exception {
+        assertThat(start(OneTransfer.class).waitFor()).isZero();
+
+        assertThat(Files.readAllLines(folder.resolve("output"))).contains("committed");
+        assertThat(values("debits")).containsExactly("100");
+        assertThat(values("credits")).containsExactly("100");
+    }
+
+    @Test
     void theServiceOfTheReadmePaysAnOrder() throws Exception {
         kafka.produce("orders", "alice", "100");
 

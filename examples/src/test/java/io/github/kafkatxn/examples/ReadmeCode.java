@@ -6,16 +6,12 @@ import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.Topic;
-import io.github.kafkatxn.producer.TransactionStats;
-import io.github.kafkatxn.producer.TransactionalProducer;
-import io.github.kafkatxn.result.TxnResult;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Serdes;
 
 /** The Java code of the README and the guides. {@link ReadmeTest} compares it with them. */
@@ -27,17 +23,6 @@ final class ReadmeCode {
     static final Topic<String, String> PAYMENTS = Topic.of("payments", Serdes::String, Serdes::String);
 
     private ReadmeCode() {}
-
-    @SuppressWarnings("FutureReturnValueIgnored") // If a record cannot be sent, the commit fails.
-    static void transfer(TransactionalProducer<String, String> producer, boolean running) {
-        try (var transaction = producer.beginTransaction().orElseThrow()) {
-            transaction.send(new ProducerRecord<>("debits", "A-1", "100"));
-            transaction.send(new ProducerRecord<>("credits", "B-1", "100"));
-            // Without a response it may be committed already, so repeat() commits again instead of aborting.
-            TxnResult<TransactionStats> result = TxnResult.repeat(transaction::commit, () -> running);
-            result.orElseThrow(); // Each other failure names its action too, such as RECREATE.
-        }
-    }
 
     static void outages(ProcessorBuilder<ExactlyOnceProcessor> builder) {
         builder.outage(exception -> exception instanceof BankClosedException);

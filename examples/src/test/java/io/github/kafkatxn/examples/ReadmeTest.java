@@ -35,7 +35,7 @@ class ReadmeTest {
 
     /** The classes whose code the guides quote. */
     private static final Pattern CODE = Pattern.compile("(ReadmeCode|MigrationCode|InDoubtCommitTest|Transfers"
-            + "|PaymentService|PaymentProcessor|PaymentLoop|ListApp|Numbering"
+            + "|OneTransfer|PaymentService|PaymentProcessor|PaymentLoop|ListApp|Numbering"
             + "|ShareWorker|ShareWorkerMockTest|PayOrders|PayOrdersWithKafkaProducer|ProducerRecipesTest"
             + "|Bank|BookedIds|MissingOutputs|BankOnMySqlContract"
             + "|LocalKafka|OrderController|PaymentsApplication|SerdesContract|SerdesGuideTest|DatabaseTest"
@@ -104,7 +104,15 @@ class ReadmeTest {
                 "sdk-tests/README.md"
             })
     void theFirstJavaBlockIsAWholeFile(String page, @TempDir Path project) throws IOException {
-        String block = all(JAVA_BLOCK, ROOT.resolve(page)).get(0);
+        assertCompilesAlone(all(JAVA_BLOCK, ROOT.resolve(page)).get(0), project);
+    }
+
+    @Test
+    void theProcessorOfTheReadmeIsAWholeFileToo(@TempDir Path project) throws IOException {
+        assertCompilesAlone(all(JAVA_BLOCK, ROOT.resolve("README.md")).get(1), project);
+    }
+
+    private static void assertCompilesAlone(String block, Path project) throws IOException {
         Matcher name = CLASS_NAME.matcher(block);
         assertThat(name.find()).as("the block declares a class").isTrue();
         Path file = Files.writeString(project.resolve(name.group(1) + ".java"), block);

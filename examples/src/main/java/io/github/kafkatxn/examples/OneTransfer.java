@@ -1,0 +1,28 @@
+package io.github.kafkatxn.examples;
+
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.result.TxnResult;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
+
+/** Writes a debit and a credit: both, or neither. */
+public final class OneTransfer {
+    @SuppressWarnings("FutureReturnValueIgnored") // If a record fails, the commit fails.
+    public static void main(String[] args) {
+        var settings = ProducerSettings.builder()
+                .bootstrapServers(args.length == 0 ? "localhost:9092" : args[0])
+                .transactionalId("one-transfer")
+                .build();
+        try (var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
+            TxnResult.repeat(producer::init, () -> true).orElseThrow();
+            var transaction = producer.beginTransaction().orElseThrow();
+            transaction.send(new ProducerRecord<>("debits", "A-1", "100"));
+            transaction.send(new ProducerRecord<>("credits", "B-1", "100"));
+            // Without a response it may be committed already, so repeat() commits again instead of aborting.
+            var result = TxnResult.repeat(transaction::commit, () -> true);
+            String outcome = result.fold(stats -> "committed", error -> error.action() + ": " + error.message());
+            System.out.println(outcome);
+        }
+    }
+}
