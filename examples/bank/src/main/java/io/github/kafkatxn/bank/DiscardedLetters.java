@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -15,6 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,17 +29,24 @@ public final class DiscardedLetters {
 
     private static final Pattern BITS = Pattern.compile("replayed=[\\w-]*;discarded=([\\w-]*);");
 
+    /**
+     * @param hasTwin whether a replayed or an open dead letter of the group has the same key. The message may then be
+     *     wanted, although this dead letter is discarded
+     */
+    record Discarded(ConsumerRecord<byte[], byte[]> letter, boolean hasTwin) {}
+
     private DiscardedLetters() {}
 
-    /** Prints the time of the failure, the key and the value of each discarded dead letter. */
+    /** Prints the time of the failure, the key and the value of each discarded dead letter, and marks a twin. */
     public static void main(String[] args) throws ExecutionException, InterruptedException {
         if (args.length != 4) {
             System.err.println("Arguments: BOOTSTRAP_SERVERS GROUP DEAD_LETTER_TOPIC STATE_TOPIC");
             System.exit(2);
         }
-        for (var letter : list(args[0], args[1], args[2], args[3])) {
-            System.out.println(
-                    Instant.ofEpochMilli(letter.timestamp()) + "\t" + text(letter.key()) + "\t" + text(letter.value()));
+        for (Discarded each : list(args[0], args[1], args[2], args[3])) {
+            var letter = each.letter();
+            System.out.println(Instant.ofEpochMilli(letter.timestamp()) + "\t" + text(letter.key()) + "\t"
+                    + text(letter.value()) + (each.hasTwin() ? "\tTWIN" : ""));
         }
     }
 
@@ -47,22 +56,31 @@ public final class DiscardedLetters {
      *
      * @throws IllegalArgumentException if the state topic is missing, as before the first replay or discard
      */
-    static List<ConsumerRecord<byte[], byte[]>> list(
-            String servers, String group, String deadLetterTopic, String stateTopic)
+    static List<Discarded> list(String servers, String group, String deadLetterTopic, String stateTopic)
             throws ExecutionException, InterruptedException {
         String prefix = "v1/" + topicId(servers, deadLetterTopic) + "/offsets-";
         Map<String, String> state = new HashMap<>();
         CommittedRecords.read(servers, stateTopic, entry -> state.put(text(entry.key()), text(entry.value())));
         List<ConsumerRecord<byte[], byte[]>> discarded = new ArrayList<>();
+        Set<String> otherKeys = new HashSet<>();
         CommittedRecords.read(servers, deadLetterTopic, letter -> {
             int bit = (int) (letter.offset() % BLOCK);
             String key = prefix + letter.partition() + "-" + (letter.offset() - bit) + "/" + group;
             String entry = state.get(key);
             if (entry != null && discardedBits(key, entry).get(bit)) {
                 discarded.add(letter);
+            } else if (letter.key() != null && isOf(group, letter)) {
+                otherKeys.add(text(letter.key()));
             }
         });
-        return discarded;
+        return discarded.stream()
+                .map(letter -> new Discarded(letter, otherKeys.contains(text(letter.key()))))
+                .toList();
+    }
+
+    private static boolean isOf(String group, ConsumerRecord<byte[], byte[]> letter) {
+        Header header = letter.headers().lastHeader("kafkatxn.dead-letter.group");
+        return header != null && text(header.value()).equals(group);
     }
 
     private static BitSet discardedBits(String key, String entry) {

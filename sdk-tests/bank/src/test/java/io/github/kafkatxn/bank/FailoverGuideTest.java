@@ -403,6 +403,9 @@ class FailoverGuideTest extends FailoverFixture {
         finish(old);
         old.letters().retryTopic("retries").build().replay(keys("80"));
         restore();
+        assertThat(DiscardedLetters.list(old.servers, "bank", "transfers-dead", "transfers-dead-state"))
+                .map(each -> new String(each.letter().key(), UTF_8) + (each.hasTwin() ? " twin" : ""))
+                .containsExactlyInAnyOrder("60", "70", "90 twin");
 
         steps(old).rewind();
         steps(old).insertDiscardedIds();

@@ -98,7 +98,8 @@ final class RestoreSteps {
             wanted.add(new String(open.record().key(), UTF_8));
             return true;
         });
-        for (var letter : DiscardedLetters.list(site.servers, "bank", "transfers-dead", "transfers-dead-state")) {
+        for (var discarded : DiscardedLetters.list(site.servers, "bank", "transfers-dead", "transfers-dead-state")) {
+            var letter = discarded.letter();
             String id = new String(letter.key(), UTF_8);
             if (!wanted.contains(id)) {
                 jdbc.update(
