@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The README and the guides contain only whole code that compiles, and links to files and headings that exist. */
 class ReadmeTest {
     private static final Pattern JAVA_BLOCK = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
+    private static final Pattern KOTLIN_BLOCK = Pattern.compile("```kotlin\n(.*?)```", Pattern.DOTALL);
     private static final Pattern FILE_LINK = Pattern.compile("]\\((?!http|#)([^)#]+)");
     private static final Pattern HEADING_LINK = Pattern.compile("]\\((?!http)([^)#]*#[^)]+)");
     private static final Pattern HEADING = Pattern.compile("^#+ (.*)", Pattern.MULTILINE);
@@ -75,6 +76,17 @@ class ReadmeTest {
     void everyJavaBlockIsCompiled(Path file) throws IOException {
         assertThat(all(JAVA_BLOCK, file))
                 .allSatisfy(block -> assertThat(COMPILED).contains(withoutSpaces(block)));
+    }
+
+    /** The Kotlin blocks of other pages are Gradle scripts. */
+    @Test
+    void everyBlockOfTheKotlinGuideIsCompiled() throws IOException {
+        String compiled = Files.readString(
+                find(ROOT, Pattern.compile("KotlinPayments\\.kt")).get(0));
+
+        assertThat(all(KOTLIN_BLOCK, ROOT.resolve("sdk/docs/kotlin.md")))
+                .isNotEmpty()
+                .allSatisfy(block -> assertThat(compiled).contains(block));
     }
 
     @ParameterizedTest
