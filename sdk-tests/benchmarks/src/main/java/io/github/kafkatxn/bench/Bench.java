@@ -28,10 +28,11 @@ final class Bench {
                        quota     records and failed transactions of the processor under a quota of bytes and one of
                                  requests, beside a plain transactional loop, 3 minutes
             share      compares ShareProcessor with plain share clients, on Apache Kafka and the reference cluster, 9 minutes
+            share-transactional  only its part whose input has transaction markers and aborted records
             faults     the longest wait of a record during a crash, a deployment and the restart of a broker, beside
                        Kafka Streams, 14 minutes
-            check      tries each fault of examples/check on plain, spring, spring-waiting, streams, loop and processor,
-                       6 minutes. These two show failures on Apache Kafka; none of the three has rounds:
+            check      tries each fault of examples/check on plain, spring, spring-waiting, streams, producer, loop and
+                       processor, 6 minutes. These two show failures on Apache Kafka; none of the three has rounds:
             late-commit      a commit has no response for 65 s, 6 minutes
             aborted-offsets  a transaction follows an abort, 1 minute; -Dbench.jvm=-Dbench.client=JAR replaces kafka-clients
             pool       compares TransactionPool with one shared producer, for 64 threads, 1 minute
@@ -55,6 +56,7 @@ final class Bench {
             "frontier",
             "shapes",
             "share",
+            "share-transactional",
             "faults",
             "check",
             "late-commit",
@@ -109,6 +111,7 @@ final class Bench {
     private static void runAlone(String benchmark, int rounds) throws Exception {
         switch (benchmark) {
             case "share" -> new ShareBenchmark(rounds).run();
+            case "share-transactional" -> new ShareBenchmark(rounds).runAfterTransactions();
             case "faults" -> FaultsBenchmark.run(rounds);
             case "check" -> CheckBenchmark.run();
             case "late-commit" -> LateCommitBenchmark.run();

@@ -3,9 +3,11 @@ package io.github.kafkatxn.bench;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntToDoubleFunction;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -106,6 +108,13 @@ final class OffsetsBenchmark {
                 "ratio",
                 "%8.2f",
                 percent -> Latency.percentileMillis(sdk, percent) / Latency.percentileMillis(client, percent));
+        var ratios = IntStream.range(0, sdk.length / PER_ROUND)
+                .mapToDouble(round -> median(sdk, round) / median(client, round));
+        System.out.println("ratio of p50 in each round " + Spread.of(ratios).format(2));
+    }
+
+    private static double median(long[] nanos, int round) {
+        return Latency.percentileMillis(Arrays.copyOfRange(nanos, round * PER_ROUND, (round + 1) * PER_ROUND), 50);
     }
 
     private static void print(String name, String format, IntToDoubleFunction percentile) {

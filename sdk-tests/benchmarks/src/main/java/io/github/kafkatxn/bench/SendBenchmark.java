@@ -8,6 +8,7 @@ import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -62,6 +63,8 @@ final class SendBenchmark {
         System.out.printf(
                 "ratio send time %.3f extra bytes %.0f%n",
                 median(sdkNanos) / median(plainNanos), median(sdkBytes) - median(plainBytes));
+        var ratios = IntStream.range(0, rounds).mapToDouble(round -> sdkNanos.get(round) / plainNanos.get(round));
+        System.out.println("ratio in each round " + Spread.of(ratios).format(2));
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The transaction is aborted before the records are sent.

@@ -54,10 +54,20 @@ final class ShareBenchmark {
         double exactlyOnce = printRatio("exactly-once with KIP-1289 on the reference cluster", withKip, NO_LEDGER);
         printRatio(LANES + " lanes on one partition with a ledger", manyLanes, LEDGER);
         printRatio(LANES + " lanes on one partition with at-least-once", manyLanes, NO_LEDGER);
-        printRatio("transactional input with a ledger", afterTransactions, LEDGER);
-        printRatio("transactional input with at-least-once", afterTransactions, NO_LEDGER);
+        printAfterTransactions(afterTransactions);
         System.out.printf("records of each of %d instances with a transform of 1 s: %s%n", INSTANCES, slow);
         System.out.printf(Locale.ROOT, "share %.2f%n", Math.min(ledger, Math.min(atLeastOnce, exactlyOnce)));
+    }
+
+    void runAfterTransactions() throws Exception {
+        try (Broker broker = Broker.ofApacheKafka()) {
+            printAfterTransactions(compareAfterTransactions(broker));
+        }
+    }
+
+    private static void printAfterTransactions(Rounds<Long> measured) {
+        printRatio("transactional input with a ledger", measured, LEDGER);
+        printRatio("transactional input with at-least-once", measured, NO_LEDGER);
     }
 
     private static double printRatio(String title, Rounds<Long> measured, String candidate) {
