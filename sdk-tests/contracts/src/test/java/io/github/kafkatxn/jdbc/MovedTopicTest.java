@@ -20,6 +20,8 @@ import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -205,6 +207,33 @@ class MovedTopicTest {
         kafka.produce(shop.name + "-tenant1", null, "b");
 
         assertThat(Shop.stopMessage(processor)).contains("has moved away from the topics [" + shop.orders.name() + "]");
+        assertThat(shop.applied()).containsExactly("a");
+    }
+
+    /** An answer without one of the inputs proves nothing for the next topic. */
+    @Test
+    void aMarkedTopicThatNoBrokerHasDescribedIsExaminedAgain(ReferenceCluster kafka) throws Exception {
+        kafka.createTopics(shop.name + "-tenant0", shop.name + "-tenant1");
+        Processor processor = shop.start(withTenants());
+        Shop.await(() -> kafka.state().offsets(shop.name).size() == 4);
+        storePosition(shop.orders, currentId(), 0);
+        mark(currentId());
+        FaultRule unknown = kafka.faults()
+                .on(ApiKey.DESCRIBE_TOPIC_PARTITIONS)
+                .topic(shop.orders.name())
+                .everyTime()
+                .changeAnswer(
+                        DescribeTopicPartitionsResponseData.class,
+                        answer -> answer.topics()
+                                .find(shop.orders.name())
+                                .setErrorCode(Errors.UNKNOWN_SERVER_ERROR.code()));
+        kafka.produce(shop.name + "-tenant0", null, "a");
+        shop.assertPaid("a");
+        unknown.remove();
+
+        kafka.produce(shop.name + "-tenant1", null, "b");
+
+        Shop.await(() -> processor.stopReason().isPresent() || shop.applied().size() == 2);
         assertThat(shop.applied()).containsExactly("a");
     }
 

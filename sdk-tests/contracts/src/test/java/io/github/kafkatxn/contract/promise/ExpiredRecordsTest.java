@@ -16,7 +16,7 @@ import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The brokers delete records that a loop has in memory, while its calls to another system time out. */
 @Tag("exhaustive")
@@ -60,10 +60,13 @@ class ExpiredRecordsTest extends PromiseFixture {
         assertThat(events.skips()).containsExactly(new ProcessorEvents.Reset(topics.partition(1), 0, 1));
     }
 
-    /** With these policies, a plain restart would also skip the records that the brokers still have. */
+    /** With {@code by_duration}, a plain restart would also skip the records that the brokers still have. */
     @ParameterizedTest
-    @ValueSource(strings = {"by_duration:PT0.001S", "latest"})
-    void theRestartThatTheWarningAdvisesSkipsOnlyTheDeletedRecords(String policy) {
+    @CsvSource({
+        "by_duration:PT0.001S, 'stop all instances, and restart them once with auto.offset.reset=earliest', earliest",
+        "latest, restart this instance, latest"
+    })
+    void theRestartThatTheWarningAdvisesSkipsOnlyTheDeletedRecords(String policy, String advice, String next) {
         Topics topics = withCommittedStart(topics(1));
         feedAll(topics, 10);
         AtomicBoolean failed = new AtomicBoolean();
@@ -76,12 +79,12 @@ class ExpiredRecordsTest extends PromiseFixture {
                     }));
             whileRunning(loop, failed::get);
             deleteBefore(topics, 0, 2);
-            whileRunning(loop, () -> !log.lines("restart this instance").isEmpty());
+            whileRunning(loop, () -> !log.lines("on purpose").isEmpty());
 
-            assertThat(log.lines("restart this instance").get(0)).contains("once with auto.offset.reset=earliest");
+            assertThat(log.lines("on purpose").get(0)).contains(advice);
             loop.close();
         }
-        start(copy(ApplicationKind.RECORD_LOOP, topics).consumerProperty("auto.offset.reset", "earliest"));
+        start(copy(ApplicationKind.RECORD_LOOP, topics).consumerProperty("auto.offset.reset", next));
 
         topics.fed().removeAll(Set.of("0:0000", "0:0001"));
         assertCopied(topics);

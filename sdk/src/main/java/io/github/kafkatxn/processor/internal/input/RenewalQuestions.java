@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.input;
 
+import io.github.kafkatxn.internal.topic.HeldOffsets;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.core.OffsetRenewals;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
@@ -7,6 +8,7 @@ import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,11 +29,13 @@ final class RenewalQuestions {
     private final LaneContext lane;
     private final SharedCore.ForInput shared;
     private final AdminQueries cluster;
+    private final HeldOffsets held;
 
-    RenewalQuestions(LaneContext lane, SharedCore.ForInput shared, AdminQueries cluster) {
+    RenewalQuestions(LaneContext lane, SharedCore.ForInput shared, AdminQueries cluster, HeldOffsets held) {
         this.lane = lane;
         this.shared = shared;
         this.cluster = cluster;
+        this.held = held;
     }
 
     void update() {
@@ -46,8 +50,17 @@ final class RenewalQuestions {
             return core.renewals().takeQuestions(now);
         });
         pending.clear();
-        if (!queues.isEmpty()) {
-            ask(queues);
+        List<PartitionQueue> asked = new ArrayList<>();
+        for (PartitionQueue queue : queues) {
+            if (held.since(queue.partition).isPresent()) {
+                // It has no stable offset, and the admin client would warn of that.
+                pending.put(queue, CompletableFuture.completedFuture(Optional.empty()));
+            } else {
+                asked.add(queue);
+            }
+        }
+        if (!asked.isEmpty()) {
+            ask(asked);
         }
     }
 
