@@ -33,7 +33,7 @@ public final class TransferService implements AutoCloseable {
         }
         String instance = args.length == 2 ? args[1] : null;
         StopReason reason;
-        try (var service = new TransferService(PropertiesFile.read(Path.of(args[0])), instance, Transfers::book)) {
+        try (var service = new TransferService(PropertiesFile.read(Path.of(args[0])), instance, Transfers::apply)) {
             reason = service.processor.run(); // until Ctrl-C or SIGTERM
         }
         if (!reason.isRequested()) {

@@ -8,25 +8,25 @@ import org.apache.kafka.common.serialization.Serdes;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Books each order as a debit and a credit. This is the part to replace with your own code. */
+/** Turns each order into a debit and a credit. This is the part to replace with your own code. */
 final class Transfers {
     record Order(String from, String to, long cents) {}
 
-    record Booking(String account, long cents) {}
+    record Posting(String account, long cents) {}
 
     static final Topic<String, Order> ORDERS = json("orders", Order.class);
-    static final Topic<String, Booking> DEBITS = json("debits", Booking.class);
-    static final Topic<String, Booking> CREDITS = json("credits", Booking.class);
+    static final Topic<String, Posting> DEBITS = json("debits", Posting.class);
+    static final Topic<String, Posting> CREDITS = json("credits", Posting.class);
 
     private Transfers() {}
 
-    static void book(ConsumerRecord<String, Order> record, Outputs outputs) {
+    static void apply(ConsumerRecord<String, Order> record, Outputs outputs) {
         Order order = record.value();
         if (order == null || order.cents() <= 0) {
             throw new RejectedRecordException("an order needs a positive amount");
         }
-        outputs.send(DEBITS, order.from(), new Booking(order.from(), order.cents()));
-        outputs.send(CREDITS, order.to(), new Booking(order.to(), order.cents()));
+        outputs.send(DEBITS, order.from(), new Posting(order.from(), order.cents()));
+        outputs.send(CREDITS, order.to(), new Posting(order.to(), order.cents()));
     }
 
     /**

@@ -53,7 +53,7 @@ class DeadLetterRouteTest {
         properties.setProperty("monitoring.token", TOKEN);
         properties.setProperty("metric.reporters", Reporter.class.getName());
 
-        try (var service = new TransferService(properties, null, DeadLetterRouteTest::bookUnlessStuck)) {
+        try (var service = new TransferService(properties, null, DeadLetterRouteTest::applyUnlessStuck)) {
             service.processor.start();
             await().atMost(Duration.ofMinutes(1))
                     .until(() -> service.processor.status().stream()
@@ -92,7 +92,7 @@ class DeadLetterRouteTest {
         missing.remove("monitoring.token");
 
         for (var properties : List.of(empty, missing)) {
-            try (var service = new TransferService(properties, null, Transfers::book)) {
+            try (var service = new TransferService(properties, null, Transfers::apply)) {
                 assertRefused("404 This route is off", call(service, "POST", STUCK, "Bearer "));
             }
         }
@@ -105,7 +105,7 @@ class DeadLetterRouteTest {
         String placeholder = "${file:" + secrets + ":token}";
         var properties = withFileProvider(Services.properties(kafka), placeholder);
 
-        try (var service = new TransferService(properties, null, Transfers::book)) {
+        try (var service = new TransferService(properties, null, Transfers::apply)) {
             assertRefused("401 Send the value", call(service, "POST", "/dead-letter", "Bearer " + placeholder));
             assertRefused("400 Name the partition", call(service, "POST", "/dead-letter", LOGIN));
         }
@@ -117,7 +117,7 @@ class DeadLetterRouteTest {
             var properties = withFileProvider(Services.properties(kafka), token);
 
             var refusal =
-                    assertThrows(ConfigException.class, () -> new TransferService(properties, null, Transfers::book));
+                    assertThrows(ConfigException.class, () -> new TransferService(properties, null, Transfers::apply));
 
             assertTrue(refusal.getMessage().startsWith("monitoring.token"), refusal.getMessage());
         }
@@ -130,11 +130,11 @@ class DeadLetterRouteTest {
         return properties;
     }
 
-    private static void bookUnlessStuck(ConsumerRecord<String, Transfers.Order> order, Outputs outputs) {
+    private static void applyUnlessStuck(ConsumerRecord<String, Transfers.Order> order, Outputs outputs) {
         if (order.key().equals("stuck")) {
             throw new OutageException("the bank does not answer");
         }
-        Transfers.book(order, outputs);
+        Transfers.apply(order, outputs);
     }
 
     private static void assertRefused(String start, String answer) {

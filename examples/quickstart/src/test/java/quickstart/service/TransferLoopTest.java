@@ -94,7 +94,7 @@ class TransferLoopTest {
                 .build();
         loop = TransactionalLoop.builder(settings)
                 .consumerProperties(properties)
-                .on(Transfers.ORDERS, Transfers::book)
+                .on(Transfers.ORDERS, Transfers::apply)
                 .deadLetterTopic("orders-dead")
                 .maxDeadLettersInARow(10)
                 .consume("transfers");

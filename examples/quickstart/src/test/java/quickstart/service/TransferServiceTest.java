@@ -29,7 +29,7 @@ class TransferServiceTest {
         kafka.createTopics("orders", "debits", "credits");
         kafka.produce("orders", "order-1", "{\"from\": \"A-1\", \"to\": \"B-1\", \"cents\": 100}");
 
-        try (var service = start(kafka, Transfers::book)) {
+        try (var service = start(kafka, Transfers::apply)) {
             // A new group first commits its start offsets. The faults come later, so that they hit an order.
             kafka.awaitLagZero("transfers", "orders");
             kafka.faults().on(ApiKey.PRODUCE).topic("credits").once().answerWith(Errors.TRANSACTION_ABORTABLE);
@@ -68,7 +68,7 @@ class TransferServiceTest {
                 assertEquals(10, kafka.records("orders-dead").size());
             });
         }
-        try (var repaired = start(kafka, Transfers::book)) {
+        try (var repaired = start(kafka, Transfers::apply)) {
             kafka.awaitLagZero("transfers", "orders");
             repaired.processor.deadLetters().build().replay(LetterFilter.all());
             await().atMost(Duration.ofMinutes(1))
@@ -84,7 +84,7 @@ class TransferServiceTest {
     void aRenamedFieldIsUnhealthyAndCostsFewLetters(ReferenceCluster kafka) throws Exception {
         RenamedField.createBacklog(kafka);
 
-        try (var service = start(kafka, Transfers::book)) {
+        try (var service = start(kafka, Transfers::apply)) {
             RenamedField.assertUnhealthyWithFewLetters(kafka, service.monitoring);
         }
     }
@@ -92,7 +92,7 @@ class TransferServiceTest {
     @Test
     void silentBrokersAreUnhealthy(ReferenceCluster kafka) throws Exception {
         kafka.createTopics("orders", "debits", "credits");
-        try (var service = start(kafka, Transfers::book)) {
+        try (var service = start(kafka, Transfers::apply)) {
             var silence = kafka.faults().onAny().everyTime().hold();
             assertEquals("503 the brokers do not answer", get(service.monitoring, "/health"));
             silence.remove();

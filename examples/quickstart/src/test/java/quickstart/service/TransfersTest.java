@@ -12,15 +12,15 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import quickstart.service.Transfers.Booking;
 import quickstart.service.Transfers.Order;
+import quickstart.service.Transfers.Posting;
 import tools.jackson.databind.exc.MismatchedInputException;
 
 /** Runs the transform and its serdes without a cluster. */
 class TransfersTest {
     @AutoClose
     private final TransformTester tester = TransformTester.of(ExactlyOnceProcessor.builder("unused:9092", "transfers")
-            .on(Transfers.ORDERS, Transfers::book)
+            .on(Transfers.ORDERS, Transfers::apply)
             .deadLetterTopic("orders-dead")
             .maxDeadLettersInARow(10));
 
@@ -29,9 +29,9 @@ class TransfersTest {
         var result = tester.process(Transfers.ORDERS, "order-1", new Order("A-1", "B-2", 250));
 
         assertEquals(
-                new Booking("A-1", 250), result.outputs(Transfers.DEBITS).get(0).value());
+                new Posting("A-1", 250), result.outputs(Transfers.DEBITS).get(0).value());
         assertEquals(
-                new Booking("B-2", 250),
+                new Posting("B-2", 250),
                 result.outputs(Transfers.CREDITS).get(0).value());
     }
 

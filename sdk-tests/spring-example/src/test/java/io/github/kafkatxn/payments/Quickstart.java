@@ -100,10 +100,10 @@ final class Quickstart implements AutoCloseable {
     }
 
     private RecordTransform<String, Object> transform(Runnable otherSystem) throws Exception {
-        var book = type("Transfers").getDeclaredMethod("book", ConsumerRecord.class, Outputs.class);
+        var apply = type("Transfers").getDeclaredMethod("apply", ConsumerRecord.class, Outputs.class);
         return (order, outputs) -> {
             otherSystem.run();
-            ReflectionSupport.invokeMethod(book, null, order, outputs);
+            ReflectionSupport.invokeMethod(apply, null, order, outputs);
         };
     }
 
