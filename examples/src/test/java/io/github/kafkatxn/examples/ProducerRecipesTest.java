@@ -9,6 +9,7 @@ import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.metrics.TransactionMetrics;
+import io.github.kafkatxn.producer.Consumers;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
@@ -111,6 +112,29 @@ class ProducerRecipesTest {
     }
 
     @Test
+    @WithKafka
+    void afterAnAbortOnPurposeTheConsumerReturnsTheSameOrders(ReferenceCluster kafka) {
+        kafka.createTopics("orders", "payments");
+        kafka.produce("orders", "key", "10 EUR");
+        var reason = new IllegalStateException("the limit of the day is reached");
+        boolean running = true;
+        try (var producer = ready(settings(kafka));
+                var consumer = consumer(kafka)) {
+            consumer.assign(List.of(new TopicPartition("orders", 0)));
+            var orders = consumer.poll(Duration.ofMinutes(1));
+            var transaction = withPayment(producer);
+            transaction.abort().orElseThrow();
+
+            var own = ErrorClassifier.classify(Operation.TRANSFORM, reason, ErrorClassifier.Condition.USABLE);
+            Consumers.rewind(consumer, orders, transaction.failure().orElse(own), () -> running);
+
+            assertThat(consumer.poll(Duration.ofMinutes(1)))
+                    .map(ConsumerRecord::value)
+                    .containsExactly("10 EUR");
+        }
+    }
+
+    @Test
     void aTestCanForceTheFallbackToVersion5() {
         var registry = new SimpleMeterRegistry();
         var older = ClusterSettings.builder()
@@ -119,10 +143,7 @@ class ProducerRecipesTest {
         try (var kafka = ReferenceCluster.start(older);
                 var metrics = TransactionMetrics.create(registry);
                 var producer = ready(settings(kafka).listener(metrics));
-                var consumer = new KafkaConsumer<>(
-                        Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "payment-service"),
-                        new StringDeserializer(),
-                        new StringDeserializer())) {
+                var consumer = consumer(kafka)) {
             kafka.createTopics("orders", "payments");
             var transaction = withPayment(producer);
             transaction.sendOffsetsToTransaction(
@@ -201,6 +222,19 @@ class ProducerRecipesTest {
 
     private static ProducerRecord<String, String> toPayment(ConsumerRecord<String, String> order) {
         return new ProducerRecord<>("payments", order.key(), order.value());
+    }
+
+    private static KafkaConsumer<String, String> consumer(ReferenceCluster kafka) {
+        Map<String, Object> properties = Map.of(
+                "bootstrap.servers",
+                kafka.bootstrapServers(),
+                "group.id",
+                "payment-service",
+                "enable.auto.commit",
+                false,
+                "auto.offset.reset",
+                "earliest");
+        return new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
     }
 
     private static ProducerSettings.Builder settings(ReferenceCluster kafka) {
