@@ -145,7 +145,7 @@ public record LetterSettings(
     }
 
     ClientSettings admin() {
-        return connection(ClientSettings.of(consumerProperties, lastValues), timeout);
+        return connection(ClientSettings.forOneCall(consumerProperties, lastValues), timeout);
     }
 
     ClientSettings consumer() {
@@ -162,7 +162,7 @@ public record LetterSettings(
 
     /** {@return the properties of a producer without transactions} */
     ClientSettings plainProducer() {
-        return connection(ClientSettings.of(producerProperties, lastValues), timeout)
+        return connection(ClientSettings.forOneCall(producerProperties, lastValues), timeout)
                 .edited(all -> {
                     all.put(ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, true);
                     all.put(ProducerConfig.MAX_BLOCK_MS_CONFIG, timeout.toMillis());
@@ -170,7 +170,8 @@ public record LetterSettings(
     }
 
     ProducerSettings producer(String deadLetterTopicId) {
-        return producer(ClientSettings.of(producerProperties, lastValues), timeout, transactionalId(deadLetterTopicId));
+        return producer(
+                ClientSettings.forOneCall(producerProperties, lastValues), timeout, transactionalId(deadLetterTopicId));
     }
 
     /** The properties can contain passwords. */
