@@ -94,7 +94,7 @@ class FirstExamplesTest {
     void aStopDuringAnOutagePrintsNoStackTrace(Class<?> program) throws Exception {
         FaultRule produce = kafka.faults().on(ApiKey.PRODUCE).topic("payments").hold();
         kafka.produce("orders", "alice", "100");
-        Process application = start(program, "a");
+        Process application = start(WaitsForMain.class, "a", program.getName());
         try {
             produce.awaitHit();
             kafka.faults().on(ApiKey.END_TXN).answerWith(Errors.TRANSACTION_ABORTABLE);
@@ -111,6 +111,22 @@ class FirstExamplesTest {
         assertThat(Files.readString(folder.resolve("output")))
                 .contains("TransactionAbortable")
                 .doesNotContain("\tat ");
+    }
+
+    /** Without this hook, the JVM often halts before it has printed the exception of the main thread. */
+    static final class WaitsForMain {
+        public static void main(String[] args) throws ReflectiveOperationException {
+            Thread main = Thread.currentThread();
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+                try {
+                    main.join();
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                }
+            }));
+            Object arguments = new String[] {args[0], args[1]};
+            Class.forName(args[2]).getMethod("main", String[].class).invoke(null, arguments);
+        }
     }
 
     private void paysOnlyTheValidOrder(Process application) throws Exception {
