@@ -209,7 +209,11 @@ class FailoverGuideTest extends FailoverFixture {
 
         steps(site).distrust(partition -> true, time).rewind();
         if (clusterIsLost) {
-            runStatements(stop(next));
+            // The retry topic begins at its first record, so it only warns. Its retries can precede the stop.
+            try (Processor processor = bankWithRetries(next).build()) {
+                processor.start();
+                runStatements(processor.awaitStop(TIMEOUT).orElseThrow().message());
+            }
         }
         finish(site);
 
