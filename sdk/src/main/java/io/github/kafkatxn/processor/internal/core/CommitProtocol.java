@@ -119,7 +119,7 @@ public final class CommitProtocol {
         return switch (stage) {
             case SENDING -> fact instanceof Failed failed ? failed(failed) : flushed((Flushed) fact);
             case HANDING_OVER -> handOver();
-            case ADDING_INPUT -> fact instanceof Failed failed ? failed(failed) : beginCommit();
+            case ADDING_INPUT -> fact instanceof Failed failed ? inputFailed(failed) : beginCommit();
             case COMMITTING -> fact instanceof Failed failed ? commitFailed(failed) : committed((Committed) fact);
             case AWAITING_MARKERS -> markersAwaited((Usable) fact);
             case COMPLETING_INPUT -> complete();
@@ -155,6 +155,18 @@ public final class CommitProtocol {
             return abort();
         }
         return transaction.hasEarlyOffsets ? beginCommit() : move(Stage.ADDING_INPUT, new AddInput());
+    }
+
+    /**
+     * After a pause, a member of a share group can have thousands of records that other members have finished. Only a
+     * refused transaction shows that, and only for its own records. So a refusal raises the {@link Pace}; otherwise the
+     * lane would give them up ten at a time. A timeout does not raise it, because the brokers may still be slow.
+     */
+    private CommitStep inputFailed(Failed failed) {
+        if (rules.evidence() == CommitRules.Evidence.NONE && !(failed.error().cause() instanceof TimeoutException)) {
+            core.inputRefused(transaction);
+        }
+        return failed(failed);
     }
 
     private CommitStep beginCommit() {

@@ -4,7 +4,8 @@ import java.time.Duration;
 
 /**
  * Decides how much a transaction attempts, and how much time it gets. Each {@link Symptom} lowers the pace, and quick
- * commits raise it again. Both producers of a lane have the same pace.
+ * commits raise it again. In a share group, quick outputs raise it even if the input is refused. Both producers of a
+ * lane have the same pace.
  */
 public final class Pace {
     static final int RECORDS_AT_ONCE = 1_000;
@@ -82,9 +83,8 @@ public final class Pace {
     }
 
     void committed(TransactionContents transaction, long now) {
-        // After a slow flush, or with a larger step, the next transaction could time out again.
-        if (transaction.flushNanos <= settings.callTimeout().toNanos() / 5 * transaction.timeFactor) {
-            maxRecords = Math.min(largest, Math.max(maxRecords, 2 * transaction.records.size()));
+        if (hasFlushedQuickly(transaction)) {
+            growBeyond(transaction);
             quickCommits++;
         }
         if (now - transaction.begunAt >= settings.transactionTimeout().toNanos() / 2) {
@@ -94,6 +94,26 @@ public final class Pace {
             timeFactor = 1;
             largestTimeFactor = largestUsefulFactor();
         }
+    }
+
+    /** Delivered outputs show how large a transaction may be. Only commits show that it needs less time. */
+    void inputRefused(TransactionContents transaction) {
+        if (hasFlushedQuickly(transaction)) {
+            growBeyond(transaction);
+            if (sendsOneByOne()) {
+                quickCommits++;
+            }
+        }
+    }
+
+    /** After a slow flush, a larger transaction could time out again. */
+    private boolean hasFlushedQuickly(TransactionContents transaction) {
+        return transaction.flushNanos <= settings.callTimeout().toNanos() / 5 * transaction.timeFactor;
+    }
+
+    /** With a larger step, the next transaction could time out again. */
+    private void growBeyond(TransactionContents transaction) {
+        maxRecords = Math.min(largest, Math.max(maxRecords, 2 * transaction.records.size()));
     }
 
     /** The timeouts do not grow this far again until the brokers have been quick for a while. */

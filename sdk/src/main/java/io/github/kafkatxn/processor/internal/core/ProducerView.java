@@ -95,6 +95,11 @@ public final class ProducerView extends CoreView {
         return core.pace.failed(transaction, symptom, now);
     }
 
+    /** The brokers have acknowledged all outputs, but the input cannot commit. May raise the {@link Pace}. */
+    void inputRefused(TransactionContents transaction) {
+        core.pace.inputRefused(transaction);
+    }
+
     /** {@return by how much a producer must multiply its transaction timeout and its call timeout} */
     public int timeFactor() {
         return core.pace.timeFactor();

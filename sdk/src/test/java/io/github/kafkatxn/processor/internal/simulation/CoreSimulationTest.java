@@ -79,6 +79,22 @@ class CoreSimulationTest {
         System.out.printf("%s, seeds %d to %d: %d steps%n", failure, SEED, seed - 1, steps);
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void aMemberOfAShareGroupSoonCommitsAgainAfterAPause(PausedMember.Afterwards afterwards) {
+        var shape = new World.Shape(true, World.Transform.RECORD, TransformOrder.NONE);
+        int ownRecords = PausedMember.NEW_RECORDS
+                + (afterwards == PausedMember.Afterwards.NO_OTHER_MEMBER ? PausedMember.HELD_RECORDS : 0);
+        long steps = 0;
+        long seed = SEED;
+        for (; steps < STEPS / 40; seed++) {
+            LaneSimulation.Summary summary = LaneSimulation.pausedMember(shape, afterwards, seed);
+            steps += summary.steps();
+            assertThat(summary.committedRecords()).as("seed %d", seed).isEqualTo(ownRecords);
+        }
+        System.out.printf("%s, seeds %d to %d: %d steps%n", afterwards, SEED, seed - 1, steps);
+    }
+
     /** With these seeds, a lane misses its commit without records, and then commits an offset before a marker. */
     @ParameterizedTest
     @ValueSource(longs = {1645, 436121726})

@@ -56,6 +56,21 @@ final class LaneSimulation {
         return simulation.reportingFailures(() -> simulation.runFailingNeighbour(failure));
     }
 
+    /** Runs a {@link PausedMember}. */
+    static Summary pausedMember(World.Shape shape, PausedMember.Afterwards afterwards, long seed) {
+        LaneSimulation simulation = new LaneSimulation(new World(shape, seed, 10), seed, 3);
+        return simulation.reportingFailures(() -> simulation.runPausedMember(afterwards));
+    }
+
+    private void runPausedMember(PausedMember.Afterwards afterwards) {
+        world.hasFaults = false;
+        PausedMember member = new PausedMember(world, cluster, afterwards);
+        day = member;
+        start();
+        member.pause(lanes.get(0));
+        finish();
+    }
+
     private void runFailingNeighbour(FailingNeighbour.Failure failure) {
         world.hasFaults = false;
         FailingNeighbour neighbour = new FailingNeighbour(world, broker, failure);
@@ -248,6 +263,11 @@ final class LaneSimulation {
             String id = world.oneOf(lane.producers).client.id;
             world.note("fenced", id);
             cluster.coordinator().fence(id);
+        } else if (world.shape.shareGroup() && world.chance(20)) {
+            ledger.owned.stream()
+                    .flatMap(delivery -> delivery.records.stream())
+                    .filter(held -> world.chance(50))
+                    .forEach(held -> cluster.coordinator().finishElsewhere(held.entry));
         } else {
             lane.input.rebalance();
         }

@@ -92,6 +92,10 @@ final class Ledger {
     boolean stopping;
     boolean hasAcquired;
     int acquiredSinceLoss;
+
+    /** The transactions that had a record which another member of the share group had finished. */
+    int staleTransactions;
+
     int runningTasks;
     private final World world;
     private final LaneCore core;
@@ -231,6 +235,11 @@ final class Ledger {
         return hasAcquired
                 && runningTasks == 0
                 && owned.stream().flatMap(each -> each.records.stream()).allMatch(held -> held.result != null);
+    }
+
+    /** {@return whether the share group has finished the record of this delivery} */
+    boolean isFinished(PartitionQueue delivery) {
+        return assignments.get(delivery).records.stream().anyMatch(held -> held.entry.done);
     }
 
     private boolean mayStart(Assignment assignment) {

@@ -359,7 +359,7 @@ final class ModelBroker {
                 outputs.isEmpty(), "outputs are committed without their input", outputs.keySet());
     }
 
-    private void finish(Entry entry) {
+    void finish(Entry entry) {
         Promise.COMPLETE_OUTPUTS.check(!entry.done, "committed twice", entry);
         entry.done = true;
         undone--;

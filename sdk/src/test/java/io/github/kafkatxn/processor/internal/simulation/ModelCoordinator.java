@@ -112,8 +112,19 @@ final class ModelCoordinator {
 
     /** {@return whether a member of a share group can acquire this record} */
     boolean isAvailable(Entry entry) {
+        return !entry.acquired && isUnfinished(entry);
+    }
+
+    /** The lock of a record expires unnoticed, and a member outside of the simulation finishes the record. */
+    void finishElsewhere(Entry entry) {
+        if (isUnfinished(entry)) {
+            world.note("finished by another member", entry);
+            broker.finish(entry);
+        }
+    }
+
+    private boolean isUnfinished(Entry entry) {
         return !entry.done
-                && !entry.acquired
                 && unfinished.values().stream().noneMatch(transaction -> transaction.acknowledged.contains(entry));
     }
 

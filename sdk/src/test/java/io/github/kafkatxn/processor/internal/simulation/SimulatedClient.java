@@ -18,6 +18,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
+import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.errors.InvalidTxnStateException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -28,6 +29,15 @@ import org.apache.kafka.common.errors.TransactionAbortableException;
  * decides nothing. A method returns null while its call still waits.
  */
 final class SimulatedClient {
+    /** A broker refuses the acknowledgements (KIP-1289), or the ledger has an earlier claim. */
+    static final List<Failed> FINISHED_BEFORE = List.of(
+            failed(Operation.SEND_SHARE_ACKNOWLEDGEMENTS, new InvalidRecordStateException("finished")),
+            new Failed(
+                    ErrorClassifier.classify(
+                            Operation.COMMIT, new TransactionAbortableException("claimed"), Condition.USABLE),
+                    false,
+                    false));
+
     private static final Failed CANNOT_BEGIN = failed(Operation.BEGIN, new ProducerFencedException("fenced"));
     private static final Failed SEND_FENCED = failed(Operation.SEND, new ProducerFencedException("fenced"));
     private static final Failed NOT_DELIVERED = failed(Operation.SEND, new TimeoutException("not delivered"));
@@ -117,6 +127,10 @@ final class SimulatedClient {
         }
         if (offsets.keySet().stream().anyMatch(ledger.holds::isRefused)) {
             return TOPIC_HELD;
+        }
+        if (world.shape.shareGroup() && offsets.keySet().stream().anyMatch(ledger::isFinished)) {
+            ledger.staleTransactions++;
+            return world.oneOf(FINISHED_BEFORE);
         }
         Map<Log, OffsetAndMetadata> ofLogs = new LinkedHashMap<>();
         offsets.forEach((queue, offset) -> {

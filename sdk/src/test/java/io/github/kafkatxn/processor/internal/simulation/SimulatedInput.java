@@ -202,7 +202,7 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
     }
 
     private void acquire(ModelBroker.Log log) {
-        if (ledger.paused || ledger.owned.size() > 2 * Ledger.LARGEST_POLL) {
+        if (ledger.paused || ledger.owned.size() > world.maxAcquired) {
             return;
         }
         int size = core.input().acquisitionSize(world.now);

@@ -31,7 +31,7 @@ final class SimulatedOutputs {
     private static final Failed TOO_LARGE =
             SimulatedClient.failed(Operation.SEND, new RecordTooLargeException("too large"));
 
-    private record InFlight(BufferedRecord record, ProducerRecord<byte[], byte[]> output) {}
+    private record InFlight(BufferedRecord record, ProducerRecord<byte[], byte[]> output, long arrivesAt) {}
 
     private final ArrayDeque<InFlight> inFlight = new ArrayDeque<>();
     private final List<FailedOutput> failed = new ArrayList<>();
@@ -57,8 +57,15 @@ final class SimulatedOutputs {
     void add(SendStep.Send send) {
         flushesEach = send.flushEach();
         for (BufferedRecord record : send.records()) {
-            record.result().outputs().forEach(output -> inFlight.add(new InFlight(record, output)));
+            for (ProducerRecord<byte[], byte[]> output : record.result().outputs()) {
+                inFlight.add(new InFlight(record, output, world.now + flushNanos() + world.nanosPerOutput));
+            }
         }
+    }
+
+    /** {@return how long the brokers still need for the outputs that were sent} */
+    long flushNanos() {
+        return inFlight.isEmpty() ? 0 : Math.max(0, inFlight.getLast().arrivesAt() - world.now);
     }
 
     boolean isFlushed() {
@@ -75,6 +82,11 @@ final class SimulatedOutputs {
         if (failure != null) {
             inFlight.forEach(each -> fail(each, failure.error().cause()));
             return failure;
+        }
+        Promise.PROGRESS.check(
+                flushNanos() <= world.settings.callTimeout().toNanos(), "slow outputs time out", inFlight.size());
+        if (flushNanos() > 0) {
+            return null;
         }
         for (int i = world.oneOf(2, 1_000); i > 0 && !inFlight.isEmpty(); i--) {
             InFlight next = inFlight.remove();

@@ -94,6 +94,11 @@ final class SimulatedProducer {
         return run == null;
     }
 
+    /** {@return when the producer can take its next step, unless the core changes before} */
+    long wakesAt() {
+        return sleeps() ? sleepsUntil : world.now;
+    }
+
     void checkState() {
         Promise.PROGRESS.check(
                 run != null || !sleeps() || core.producers().turnAt(number) >= sleepsUntil,
@@ -132,6 +137,7 @@ final class SimulatedProducer {
         private CommitStep step;
         private Failed offsetsFailure;
         private Failed lastFailure;
+        private long flushNanos;
         private boolean hasEarlyOffsets;
         private boolean hasFailed;
         private boolean isCommitted;
@@ -154,7 +160,7 @@ final class SimulatedProducer {
         }
 
         private void send() {
-            if (outputs.mustFlush() || (!outputs.isFlushed() && world.chance(30))) {
+            if (outputs.mustFlush() || (!outputs.isFlushed() && outputs.flushNanos() == 0 && world.chance(30))) {
                 deliver();
                 return;
             }
@@ -171,6 +177,7 @@ final class SimulatedProducer {
                         client.id);
                 sleep(wait.until());
             } else {
+                flushNanos = outputs.flushNanos();
                 hasEarlyOffsets = next instanceof SendStep.Offsets;
                 action = hasEarlyOffsets ? this::sendOffsetsEarly : this::flush;
             }
@@ -198,6 +205,8 @@ final class SimulatedProducer {
             Failed failure = outputs.deliver(client);
             if (failure != null) {
                 finished(failure);
+            } else if (outputs.flushNanos() > 0) {
+                sleep(world.now + outputs.flushNanos());
             }
         }
 
@@ -207,7 +216,7 @@ final class SimulatedProducer {
             } else if (offsetsFailure != null) {
                 finished(offsetsFailure);
             } else {
-                finished(new CommitFact.Flushed(world.now, world.oneOf(1, 1, 64), throttle()));
+                finished(new CommitFact.Flushed(world.now - flushNanos, world.oneOf(1, 1, 64), throttle()));
             }
         }
 
@@ -353,6 +362,12 @@ final class SimulatedProducer {
 
         @Override
         public Undelivered examine(Examine step) {
+            if (lastFailure != null && SimulatedClient.FINISHED_BEFORE.contains(lastFailure)) {
+                // The lane learns nothing about the records outside of this transaction.
+                contents.partitions().stream()
+                        .filter(ledger::isFinished)
+                        .forEach(queue -> ledger.remove(ledger.assignments.get(queue)));
+            }
             return outputs.undelivered();
         }
 

@@ -77,6 +77,12 @@ final class World {
 
     final Set<String> leaderless = new HashSet<>();
 
+    /** How long the brokers need for each output of a producer. */
+    long nanosPerOutput;
+
+    /** A member of a share group that has more records than this acquires no further ones. */
+    int maxAcquired = 2 * Ledger.LARGEST_POLL;
+
     boolean hasFaults = true;
     private final ArrayDeque<Event> trace = new ArrayDeque<>();
 
