@@ -75,6 +75,10 @@ final class Bench {
     private Bench() {}
 
     public static void main(String[] args) throws Exception {
+        if (List.of(args).contains("help")) {
+            System.out.print(USAGE);
+            return;
+        }
         boolean hasRounds = args.length > 0 && args[0].matches("[1-9][0-9]?");
         int rounds = hasRounds ? Integer.parseInt(args[0]) : 5;
         List<String> names = List.of(args).subList(hasRounds ? 1 : 0, args.length);
