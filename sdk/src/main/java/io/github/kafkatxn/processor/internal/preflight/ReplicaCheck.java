@@ -41,9 +41,9 @@ final class ReplicaCheck {
         }
         String message = "The topic " + topic.name()
                 + (oneReplica
-                        ? " has only one replica. With Apache Kafka 4.3.0 and 4.4.0, a normal restart of its broker can"
-                                + " then lose or duplicate records (KAFKA-20734). In production, use 3 replicas and"
-                                + " min.insync.replicas=2"
+                        ? " has only one replica. With Apache Kafka 4.3.0 to 4.3.2 and 4.4.0, a normal restart of its"
+                                + " broker can then lose or duplicate records (KAFKA-20734). In production, use 3"
+                                + " replicas and min.insync.replicas=2"
                         : " has min.insync.replicas=1, so the failure of one broker can lose committed records. Use 3"
                                 + " replicas and min.insync.replicas=2");
         if (managed) {

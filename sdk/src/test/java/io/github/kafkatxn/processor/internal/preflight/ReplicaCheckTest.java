@@ -27,6 +27,7 @@ class ReplicaCheckTest {
     @ParameterizedTest
     @CsvSource({
         "1, writable,    WARN, has only one replica",
+        "1, writable,    WARN, With Apache Kafka 4.3.0 to 4.3.2 and 4.4.0",
         "1, denied,      WARN, has only one replica",
         "1, timeout,     WARN, has only one replica",
         "1, read-only,   INFO, has only one replica",
