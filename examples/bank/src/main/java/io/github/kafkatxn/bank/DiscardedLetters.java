@@ -30,23 +30,29 @@ public final class DiscardedLetters {
     private static final Pattern BITS = Pattern.compile("replayed=[\\w-]*;discarded=([\\w-]*);");
 
     /**
+     * @param origin the topic, partition and offset of the original record; each is "?" if the dead letter was too
+     *     large for its headers
      * @param hasTwin whether a replayed or an open dead letter of the group has the same key. The message may then be
      *     wanted, although this dead letter is discarded
      */
-    record Discarded(ConsumerRecord<byte[], byte[]> letter, boolean hasTwin) {}
+    record Discarded(ConsumerRecord<byte[], byte[]> letter, List<String> origin, boolean hasTwin) {
+        /** {@return the time of the failure, the key, the value, the origin and the mark of a twin, with tabs} */
+        String line() {
+            return Instant.ofEpochMilli(letter.timestamp()) + "\t" + text(letter.key()) + "\t" + text(letter.value())
+                    + "\t" + String.join("\t", origin) + (hasTwin ? "\tTWIN" : "");
+        }
+    }
 
     private DiscardedLetters() {}
 
-    /** Prints the time of the failure, the key and the value of each discarded dead letter, and marks a twin. */
+    /** Prints a line for each discarded dead letter. */
     public static void main(String[] args) throws ExecutionException, InterruptedException {
         if (args.length != 4) {
             System.err.println("Arguments: BOOTSTRAP_SERVERS GROUP DEAD_LETTER_TOPIC STATE_TOPIC");
             System.exit(2);
         }
         for (Discarded each : list(args[0], args[1], args[2], args[3])) {
-            var letter = each.letter();
-            System.out.println(Instant.ofEpochMilli(letter.timestamp()) + "\t" + text(letter.key()) + "\t"
-                    + text(letter.value()) + (each.hasTwin() ? "\tTWIN" : ""));
+            System.out.println(each.line());
         }
     }
 
@@ -74,13 +80,23 @@ public final class DiscardedLetters {
             }
         });
         return discarded.stream()
-                .map(letter -> new Discarded(letter, otherKeys.contains(text(letter.key()))))
+                .map(letter -> new Discarded(letter, origin(group, letter), otherKeys.contains(text(letter.key()))))
                 .toList();
     }
 
+    private static List<String> origin(String group, ConsumerRecord<byte[], byte[]> letter) {
+        return isOf(group, letter)
+                ? List.of(header(letter, "topic"), header(letter, "partition"), header(letter, "offset"))
+                : List.of("?", "?", "?");
+    }
+
     private static boolean isOf(String group, ConsumerRecord<byte[], byte[]> letter) {
-        Header header = letter.headers().lastHeader("kafkatxn.dead-letter.group");
-        return header != null && text(header.value()).equals(group);
+        return header(letter, "group").equals(group);
+    }
+
+    private static String header(ConsumerRecord<byte[], byte[]> letter, String name) {
+        Header header = letter.headers().lastHeader("kafkatxn.dead-letter." + name);
+        return header == null ? "?" : text(header.value());
     }
 
     private static BitSet discardedBits(String key, String entry) {

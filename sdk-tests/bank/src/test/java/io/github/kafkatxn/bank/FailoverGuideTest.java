@@ -9,11 +9,14 @@ import io.github.kafkatxn.jdbc.JdbcTransform;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ShareProcessor;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
@@ -380,8 +383,7 @@ class FailoverGuideTest extends FailoverFixture {
         old.letters().build().discard(LetterFilter.all());
         rejects = id -> false;
 
-        steps(old).rewind();
-        steps(old).insertDiscardedIds();
+        rewindWithoutDiscarded();
         finish(old);
 
         assertApplied(IntStream.range(0, 120)
@@ -408,16 +410,76 @@ class FailoverGuideTest extends FailoverFixture {
         old.letters().retryTopic("retries").build().replay(keys("80"));
         restore();
         assertThat(DiscardedLetters.list(old.servers, "bank", "transfers-dead", "transfers-dead-state"))
-                .map(each -> new String(each.letter().key(), UTF_8) + (each.hasTwin() ? " twin" : ""))
-                .containsExactlyInAnyOrder("60", "70", "90 twin");
+                .map(each ->
+                        each.line().replace(Instant.ofEpochMilli(each.letter().timestamp()) + "\t", ""))
+                .containsExactlyInAnyOrder(
+                        "60\t1,2,1\ttransfers\t0\t60",
+                        "70\t1,2,1\ttransfers\t0\t70",
+                        "90\t1,2,1\ttransfers\t0\t90\tTWIN");
 
-        steps(old).rewind();
-        steps(old).insertDiscardedIds();
-        finish(old);
+        rewindWithoutDiscarded();
         old.letters().retryTopic("retries").build().replay(LetterFilter.all());
         finish(old);
 
         assertApplied(Stream.concat(ids(0, 60).stream(), ids(61, 120).stream()).toList());
+    }
+
+    /**
+     * All dead letters are discarded, also a second one of 90. The copies of 60 and 70 still wait at the restore, and
+     * the sender repeats 80 only after the deletion of the ids.
+     */
+    @Test
+    void aDiscardedTransferThatItsSenderRepeatsIsAppliedOnce() throws Exception {
+        rejectSixAfterTheBackup();
+        old.transfer(90, 91);
+        finish(old);
+        old.letters().build().discard(LetterFilter.all());
+        rejects = id -> false;
+        old.growTransfers(2);
+        old.transfer(60, 61);
+        old.transfer(70, 71, id -> 1);
+        restore();
+
+        rewindWithoutDiscarded();
+        old.transfer(80, 81);
+        finish(old);
+
+        List<String> unwanted = List.of("90", "100", "110");
+        assertApplied(ids(0, 120).stream().filter(id -> !unwanted.contains(id)).toList());
+        assertThat(old.receipts()).containsOnlyOnce("60", "70", "80").doesNotContainAnyElementsOf(unwanted);
+    }
+
+    /** The backup has booked 0, whose receipt has expired. The operator has discarded a later copy. */
+    @Test
+    void anIdThatTheTableHadAlreadyIsNotDeleted() throws Exception {
+        old.transfer(0, 1);
+        finish(old);
+        backUp();
+        old.admin
+                .deleteRecords(Map.of(new TopicPartition("receipts", 0), RecordsToDelete.beforeOffset(-1)))
+                .all()
+                .get();
+        rejects = id -> true;
+        old.transfer(0, 1);
+        finish(old);
+        old.letters().build().discard(LetterFilter.all());
+        rejects = id -> false;
+        restore();
+
+        rewindWithoutDiscarded();
+        old.transfer(0, 1);
+        finish(old);
+
+        assertApplied(ids(0, 1));
+    }
+
+    /** Steps 2 to 8, and the deletion of the ids that step 7 has inserted. */
+    private void rewindWithoutDiscarded() throws Exception {
+        RestoreSteps steps = steps(old);
+        steps.rewind();
+        Set<String> inserted = steps.insertDiscardedIds();
+        finish(old);
+        steps.deleteIds(inserted);
     }
 
     @Test

@@ -2,14 +2,17 @@ package io.github.kafkatxn.bank;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.deadletter.LetterFilter;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
+import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** The steps of "Restore the database" in failover.md. A test supplies only the knowledge of the operator. */
@@ -91,20 +94,61 @@ final class RestoreSteps {
                 + partition.partition();
     }
 
-    /** Step 7. A receipt or an open dead letter shows that the operator has discarded only a copy of a message. */
-    void insertDiscardedIds() throws Exception {
+    /**
+     * Step 7. A receipt, an open dead letter or a further input shows that the operator has discarded only a copy of a
+     * message. Returns the inserted ids.
+     */
+    Set<String> insertDiscardedIds() throws Exception {
+        List<Line> lines =
+                DiscardedLetters.list(site.servers, "bank", "transfers-dead", "transfers-dead-state").stream()
+                        .map(discarded -> Line.of(discarded.line()))
+                        .toList();
         Set<String> wanted = new HashSet<>(site.receipts());
         site.letters().build().visit(LetterFilter.all(), open -> {
             wanted.add(new String(open.record().key(), UTF_8));
             return true;
         });
-        for (var discarded : DiscardedLetters.list(site.servers, "bank", "transfers-dead", "transfers-dead-state")) {
-            var letter = discarded.letter();
-            String id = new String(letter.key(), UTF_8);
-            if (!wanted.contains(id)) {
-                jdbc.update(
-                        "INSERT INTO booked_ids (id, content) VALUES (?, ?)", id, new String(letter.value(), UTF_8));
+        for (TopicRecord input : site.kafka.records("transfers")) {
+            if (lines.stream().noneMatch(line -> line.isAtOrAfter(input))) {
+                wanted.add(input.key());
             }
+        }
+        Set<String> inserted = new HashSet<>();
+        for (Line line : lines) {
+            if (!wanted.contains(line.id()) && insert(line)) {
+                inserted.add(line.id());
+            }
+        }
+        return inserted;
+    }
+
+    private boolean insert(Line line) {
+        try {
+            jdbc.update("INSERT INTO booked_ids (id, content) VALUES (?, ?)", line.id(), line.content());
+            return true;
+        } catch (DuplicateKeyException tableHasItAlready) {
+            return false;
+        }
+    }
+
+    /** The end of step 7, once the group has no lag. */
+    void deleteIds(Set<String> inserted) {
+        inserted.forEach(id -> jdbc.update("DELETE FROM booked_ids WHERE id = ?", id));
+    }
+
+    /** A line that {@link DiscardedLetters} prints. */
+    private record Line(String id, String content, String topic, int partition, long offset) {
+        static Line of(String text) {
+            String[] columns = text.split("\t", -1);
+            return new Line(
+                    columns[1], columns[2], columns[3], Integer.parseInt(columns[4]), Long.parseLong(columns[5]));
+        }
+
+        boolean isAtOrAfter(TopicRecord input) {
+            return id.equals(input.key())
+                    && topic.equals("transfers")
+                    && partition == input.partition()
+                    && offset >= input.offset();
         }
     }
 }
