@@ -29,6 +29,8 @@ import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.Serializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfiguredTest {
     private static final Map<String, String> WIDE =
@@ -45,6 +47,19 @@ class ConfiguredTest {
         serializers.get().configure(Map.of("format", "common", "registry", "common"), true);
 
         assertThat(calls).containsExactly("configure {format=own, registry=common} true");
+    }
+
+    /** Kafka's serdes for text read {@code key.deserializer.encoding} only if they are configured for keys. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void eachWrapperPassesOnWhetherItIsForKeys(boolean isKey) {
+        Configured.serializer(Spy::new, Map.of()).get().configure(Map.of(), isKey);
+        Configured.deserializer(Spy::new, Map.of()).get().configure(Map.of(), isKey);
+        Configured.serde(() -> Serdes.serdeFrom(new Spy(), new Spy()), Map.of())
+                .get()
+                .configure(Map.of(), isKey);
+
+        assertThat(calls).hasSize(4).containsOnly("configure {} " + isKey);
     }
 
     @Test

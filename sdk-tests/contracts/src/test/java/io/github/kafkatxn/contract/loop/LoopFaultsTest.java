@@ -188,6 +188,30 @@ class LoopFaultsTest extends LoopFixture {
                 .anyMatch(write -> commit < write.number() && write.number() < read);
     }
 
+    /** The admin client reaches a former coordinator, so its answer cannot replace that of the current one. */
+    @Test
+    void aCoordinatorThatRefusesTheQuestionAboutACommitIsAskedAgain() {
+        start();
+        cluster.requests().clear();
+        var loop = loop();
+        copy(loop, 0, 3);
+        String adminClient =
+                cluster.requests().on(ApiKey.DESCRIBE_TOPIC_PARTITIONS).await().clientId();
+        reportOffset(cluster.faults().on(ApiKey.OFFSET_FETCH).clientId(adminClient), 3);
+        FaultRule loading = cluster.faults()
+                .on(ApiKey.OFFSET_FETCH)
+                .clientId("producer-t")
+                .times(2)
+                .answerWith(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+
+        hideCommit();
+        copy(loop, 3, 4);
+        copy(loop, 4, 5);
+
+        assertThat(outputs()).isEqualTo(values(0, 5));
+        assertThat(loading.hits()).isEqualTo(2);
+    }
+
     @Test
     void aGroupThatHasLostOffsetsStopsTheLoop() {
         start();
