@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Deserializer;
@@ -74,9 +75,14 @@ final class CopyJob {
     }
 
     CopyJob(ReferenceCluster kafka) {
+        this(kafka, topic -> kafka.produce(topic, "key", VALUE));
+    }
+
+    /** {@code writeInput} writes one record to the given topic. The tester does not read that topic. */
+    CopyJob(ReferenceCluster kafka, Consumer<String> writeInput) {
         this.kafka = kafka;
         kafka.createTopics(in, out, name + "-dead");
-        kafka.produce(in, "key", VALUE);
+        writeInput.accept(in);
         clientProperty("bootstrap.servers", kafka.bootstrapServers());
         clientProperty("security.protocol", "SASL_PLAINTEXT");
         clientProperty("sasl.mechanism", "PLAIN");
