@@ -39,6 +39,11 @@ final class Bench {
             jdbc       measures JdbcTransform on PostgreSQL. Name a part of it to run only that:
                        updates     beside the same updates without Kafka, 2 minutes
                        bad-values  one partition with 1 % of values that violate a constraint, beside none, 2 minutes
+            transaction  the time of begin, 8 records, offsets and commit, beside KafkaProducer, in three times as many
+                       rounds, 6 minutes. Name parts of it to run only those:
+                       near      one broker, 2 minutes
+                       distant   one broker with a round trip of 20 ms, 2 minutes
+                       replicas  three brokers and three replicas, 3 minutes
             send       compares Transaction.send with KafkaProducer.send
             offsets    compares Transaction.sendOffsetsToTransaction with that of KafkaProducer
             classify   measures how long it takes to classify an error
@@ -49,7 +54,8 @@ final class Bench {
             -Dbench.jvm=OPTIONS  makes Maven pass options to the JVM of the benchmark, such as -XX:StartFlightRecording
                                  or these two:
             -Dbench.records=N    the size of a backlog of small records, default 3000000
-            -Dbench.warmUp=N     the seconds of the first warm-up of frontier and shapes, default 50; at least one round
+            -Dbench.warmUp=N     the seconds of the first warm-up of frontier, shapes and transaction, default 50; at least
+                                 one round
             """;
 
     private static final List<String> BENCHMARKS = List.of(
@@ -63,14 +69,22 @@ final class Bench {
             "aborted-offsets",
             "pool",
             "jdbc",
+            "transaction",
             "send",
             "offsets",
             "classify",
             "tracing",
             "capacity");
 
-    private static final Map<String, List<String>> PARTS =
-            Map.of("frontier", CopyBenchmark.PARTS, "shapes", ShapesBenchmark.PARTS, "jdbc", JdbcBenchmark.PARTS);
+    private static final Map<String, List<String>> PARTS = Map.of(
+            "frontier",
+            CopyBenchmark.PARTS,
+            "shapes",
+            ShapesBenchmark.PARTS,
+            "jdbc",
+            JdbcBenchmark.PARTS,
+            "transaction",
+            TransactionBenchmark.PARTS);
 
     private Bench() {}
 
@@ -97,6 +111,9 @@ final class Bench {
                         new CopyBenchmark(rounds, compare).run(clusters.of(1), named(CopyBenchmark.PARTS, names));
                     case "shapes" ->
                         new ShapesBenchmark(rounds, clusters, compare).run(named(ShapesBenchmark.PARTS, names));
+                    case "transaction" ->
+                        new TransactionBenchmark(rounds * 3, clusters, compare)
+                                .run(named(TransactionBenchmark.PARTS, names));
                     case "jdbc" -> {
                         clusters.stop();
                         JdbcBenchmark.run(rounds, named(JdbcBenchmark.PARTS, names));
