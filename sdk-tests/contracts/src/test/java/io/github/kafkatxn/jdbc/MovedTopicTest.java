@@ -28,6 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The database has positions of the orders under the topic id "old". */
@@ -211,8 +212,9 @@ class MovedTopicTest {
     }
 
     /** An answer without one of the inputs proves nothing for the next topic. */
-    @Test
-    void aMarkedTopicThatNoBrokerHasDescribedIsExaminedAgain(ReferenceCluster kafka) throws Exception {
+    @ParameterizedTest
+    @EnumSource(names = {"UNKNOWN_SERVER_ERROR", "UNKNOWN_TOPIC_OR_PARTITION"})
+    void aMarkedTopicThatNoBrokerHasDescribedIsExaminedAgain(Errors error, ReferenceCluster kafka) throws Exception {
         kafka.createTopics(shop.name + "-tenant0", shop.name + "-tenant1");
         Processor processor = shop.start(withTenants());
         Shop.await(() -> kafka.state().offsets(shop.name).size() == 4);
@@ -224,9 +226,7 @@ class MovedTopicTest {
                 .everyTime()
                 .changeAnswer(
                         DescribeTopicPartitionsResponseData.class,
-                        answer -> answer.topics()
-                                .find(shop.orders.name())
-                                .setErrorCode(Errors.UNKNOWN_SERVER_ERROR.code()));
+                        answer -> answer.topics().find(shop.orders.name()).setErrorCode(error.code()));
         kafka.produce(shop.name + "-tenant0", null, "a");
         shop.assertPaid("a");
         unknown.remove();
