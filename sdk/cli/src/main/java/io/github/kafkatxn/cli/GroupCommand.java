@@ -51,7 +51,7 @@ abstract class GroupCommand {
     final int execute(Terminal terminal) {
         checkFlags();
         ClientConfig config = configFile == null ? ClientConfig.NONE : ClientConfig.read(configFile);
-        terminal.hideInErrors(config::secrets);
+        terminal.hideInErrors(config.secrets());
         Misspellings misspellings = new Misspellings(config.properties());
         misspellings.check(terminal);
         try (Brokers brokers = new Brokers(servers, config.settings, timeout)) {

@@ -18,7 +18,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntPredicate;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
@@ -35,7 +34,7 @@ final class Terminal {
     private final boolean interactive;
     private final int width;
 
-    private Supplier<Set<String>> secrets = Set::of;
+    private Set<String> secrets = Set.of();
     private boolean outputFailed;
     private int progressWidth;
     private long nextProgress = System.nanoTime();
@@ -83,12 +82,12 @@ final class Terminal {
         return out;
     }
 
-    void hideInErrors(Supplier<Set<String>> values) {
+    void hideInErrors(Set<String> values) {
         secrets = values;
     }
 
     private List<Pattern> secretPatterns() {
-        return secrets.get().stream()
+        return secrets.stream()
                 .sorted(Comparator.comparingInt(String::length).reversed())
                 .map(value -> Pattern.compile("(?<!\\p{Alnum})" + Pattern.quote(value) + "(?!\\p{Alnum})"))
                 .toList();
