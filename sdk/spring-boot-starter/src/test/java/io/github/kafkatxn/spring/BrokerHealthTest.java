@@ -14,11 +14,17 @@ import io.github.kafkatxn.cluster.junit.WithKafka;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.NameCallback;
+import javax.security.auth.callback.PasswordCallback;
+import javax.security.auth.login.AppConfigurationEntry;
 import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.common.metrics.JmxReporter;
+import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -99,6 +105,63 @@ class BrokerHealthTest {
                                 .until(() -> health(context, "kafkaTxnBrokers").getStatus(), Status.UP::equals);
                     });
         }
+    }
+
+    /** After the renewal the provider has no user, so the new client also needs a last value. */
+    @Test
+    void healthFollowsTheOwnPropertiesOfALogin(@TempDir Path folder) throws IOException {
+        Path file = Files.writeString(folder.resolve("login.properties"), "user=app\npassword=old");
+        try (var kafka = ReferenceCluster.start(
+                ClusterSettings.builder().superUser("app", "new").build())) {
+            application(kafka, PAY)
+                    .withPropertyValues(
+                            "kafka-txn.processors.payments.auto-startup=false",
+                            "spring.kafka.security.protocol=SASL_PLAINTEXT",
+                            "spring.kafka.properties.sasl.mechanism=PLAIN",
+                            "spring.kafka.properties.config.providers=file",
+                            "spring.kafka.properties.config.providers.file.class=" + FileConfigProvider.class.getName(),
+                            "spring.kafka.properties.sasl.jaas.config=" + PlainLoginModule.class.getName()
+                                    + " required;",
+                            "spring.kafka.properties.sasl.client.callback.handler.class=" + OwnLogin.class.getName(),
+                            "spring.kafka.properties.shop.user=\\${file:" + file + ":user}",
+                            "spring.kafka.properties.shop.password=\\${file:" + file + ":password}")
+                    .run(context -> {
+                        eventually()
+                                .untilAsserted(() -> assertThat(health(context, "kafkaTxnBrokers")
+                                                .toString())
+                                        .contains("DOWN", "Authentication"));
+
+                        Files.writeString(file, "password=new");
+
+                        eventually()
+                                .until(() -> health(context, "kafkaTxnBrokers").getStatus(), Status.UP::equals);
+                    });
+        }
+    }
+
+    /** Takes the login from properties of its own, as the handlers of cloud vendors do. */
+    public static final class OwnLogin implements AuthenticateCallbackHandler {
+        private Map<String, ?> properties = Map.of();
+
+        @Override
+        public void configure(Map<String, ?> configs, String mechanism, List<AppConfigurationEntry> entries) {
+            properties = configs;
+        }
+
+        @Override
+        public void handle(Callback[] callbacks) {
+            for (Callback callback : callbacks) {
+                if (callback instanceof NameCallback name) {
+                    name.setName(String.valueOf(properties.get("shop.user")));
+                } else if (callback instanceof PasswordCallback password) {
+                    password.setPassword(
+                            String.valueOf(properties.get("shop.password")).toCharArray());
+                }
+            }
+        }
+
+        @Override
+        public void close() {}
     }
 
     private static void writeLogin(Path file, String password) throws IOException {
