@@ -151,6 +151,13 @@ public final class DatabaseAutoConfiguration {
     }
 
     @Bean
+    @Lazy(false)
+    @ConditionalOnProperty(OUTBOX_NAME)
+    KafkaManagerWarning kafkaTxnKafkaManagerWarning(ConfigurableListableBeanFactory beans) {
+        return new KafkaManagerWarning(beans);
+    }
+
+    @Bean
     @ConditionalOnProperty(OUTBOX_NAME)
     MeterBinder kafkaTxnOutboxMeter(@Qualifier(OUTBOX) ObjectProvider<Outbox> outbox) {
         return registry -> OutboxMetrics.register(outbox.getObject(), registry, Tags.empty());
