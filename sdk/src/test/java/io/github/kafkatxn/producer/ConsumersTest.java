@@ -10,6 +10,9 @@ import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.RecreatedTopicException;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.internal.ErrorBuilder;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -17,6 +20,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.MockConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -31,6 +38,8 @@ import org.apache.kafka.common.errors.WakeupException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The decisions of {@code rewind}. {@code PayOrdersFaultsTest} of the examples runs it with real consumers. */
 @Timeout(60)
@@ -52,14 +61,18 @@ class ConsumersTest {
     /** The next questions for the committed offsets throw these exceptions. */
     private final Queue<RuntimeException> failures = new ArrayDeque<>();
 
+    /** The next questions receive these offsets of an earlier call. */
+    private final Queue<OffsetAndMetadata> keptAnswers = new ArrayDeque<>();
+
     private final MockConsumer<String, String> consumer = new MockConsumer<>("latest") {
         @Override
         public synchronized Map<TopicPartition, OffsetAndMetadata> committed(Set<TopicPartition> asked, Duration wait) {
             if (!failures.isEmpty()) {
                 throw failures.remove();
             }
+            OffsetAndMetadata offset = keptAnswers.isEmpty() ? new OffsetAndMetadata(20) : keptAnswers.remove();
             Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
-            asked.forEach(each -> offsets.put(each, each.equals(COMMITTED) ? new OffsetAndMetadata(20) : null));
+            asked.forEach(each -> offsets.put(each, each.equals(COMMITTED) ? offset : null));
             return offsets;
         }
     };
@@ -121,7 +134,7 @@ class ConsumersTest {
 
     @Test
     void closesTheConsumerIfTheCodeOfTheCallerThrows() {
-        failures.add(new TimeoutException());
+        failures.addAll(List.of(new TimeoutException(), new TimeoutException()));
 
         assertClosesAndThrows(
                 AssertionError.class,
@@ -132,7 +145,7 @@ class ConsumersTest {
 
     @Test
     void closesTheConsumerAfterAnInterruptAndKeepsTheFlag() {
-        failures.add(new TimeoutException());
+        failures.addAll(List.of(new TimeoutException(), new TimeoutException()));
         Thread.currentThread().interrupt();
 
         assertClosesAndThrows(InterruptException.class, () -> rewind(consumer, RECORDS, ABORT, () -> true));
@@ -154,6 +167,78 @@ class ConsumersTest {
 
         assertThat(consumer.position(COMMITTED)).isEqualTo(20);
         assertThatThrownBy(() -> consumer.poll(Duration.ZERO)).isInstanceOf(WakeupException.class);
+    }
+
+    @Test
+    void anAnswerThatTheConsumerHasKeptIsNotUsed() {
+        keptAnswers.add(new OffsetAndMetadata(5));
+
+        rewind(consumer, RECORDS, ABORT, () -> false);
+
+        assertThat(consumer.position(COMMITTED)).isEqualTo(20);
+    }
+
+    /** If each attempt dropped an answer, a coordinator that needs more than one attempt would never be believed. */
+    @Test
+    void onlyOneAnswerIsDroppedHoweverOftenTheSeekFails() {
+        AtomicInteger questions = new AtomicInteger();
+        var slow = new MockConsumer<String, String>("latest") {
+            @Override
+            public synchronized Map<TopicPartition, OffsetAndMetadata> committed(
+                    Set<TopicPartition> asked, Duration wait) {
+                if (questions.incrementAndGet() % 3 != 0) {
+                    throw new TimeoutException();
+                }
+                return Map.of(COMMITTED, new OffsetAndMetadata(20));
+            }
+        };
+        slow.assign(List.of(COMMITTED));
+
+        rewind(slow, RECORDS, ABORT, () -> questions.get() < 6);
+
+        assertThat(slow.position(COMMITTED)).isEqualTo(20);
+    }
+
+    /** A close calls onPartitionsRevoked, whose own rewind fails too. A tracing proxy passes on even equals. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRewindInTheCallbackOfItsOwnCloseDoesNotCloseAgain(boolean behindProxy) {
+        AtomicInteger closes = new AtomicInteger();
+        AtomicReference<Consumer<?, ?>> used = new AtomicReference<>();
+        Runnable failingRewind = () -> assertThatThrownBy(() -> rewind(used.get(), RECORDS, ABORT, () -> false))
+                .isInstanceOf(TimeoutException.class);
+        Consumer<?, ?> real = new MockConsumer<String, String>("latest") {
+            @Override
+            public synchronized Set<TopicPartition> assignment() {
+                throw new TimeoutException("no coordinator");
+            }
+
+            @Override
+            public void close(CloseOptions options) {
+                if (closes.incrementAndGet() < 20) {
+                    failingRewind.run();
+                }
+            }
+        };
+        used.set(behindProxy ? proxyOf(real) : real);
+
+        failingRewind.run();
+        assertThat(closes).hasValue(1);
+
+        failingRewind.run();
+        assertThat(closes).as("a later rewind closes again").hasValue(2);
+    }
+
+    private static Consumer<?, ?> proxyOf(Consumer<?, ?> real) {
+        InvocationHandler passOn = (proxy, method, arguments) -> {
+            try {
+                return method.invoke(real, arguments);
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            }
+        };
+        return (Consumer<?, ?>)
+                Proxy.newProxyInstance(Consumer.class.getClassLoader(), new Class<?>[] {Consumer.class}, passOn);
     }
 
     private void assertClosesAndThrows(Class<? extends Throwable> type, Runnable call) {
