@@ -18,10 +18,16 @@ import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.RecreatedTopicException;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -77,6 +83,57 @@ class RecreatedTopicsTest {
             }
             assertThat(fixture.committed(IN)).isEqualTo(5);
         }
+    }
+
+    /** The producer reports the new topic only once. Without that report, the application would skip its records. */
+    @Test
+    void anOutputThatFailsDuringTheOffsetsDoesNotHideARecreatedTopic(ReferenceCluster cluster) {
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
+            fixture.commit(5, IN);
+            recreate(fixture);
+            Transaction<String, String> transaction = fixture.begin();
+
+            assertRecreated(failOutputDuringOffsets(cluster, transaction, Errors.TRANSACTION_ABORTABLE));
+            fixture.assertAbortKeepsProducerUsable(transaction);
+        }
+    }
+
+    @Test
+    void withoutARecreatedTopicTheFailureOfTheOutputStays(ReferenceCluster cluster) {
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
+            cluster.faults().on(ApiKey.TXN_OFFSET_COMMIT).answerWith(Errors.UNKNOWN_MEMBER_ID);
+
+            TxnError error = failOutputDuringOffsets(cluster, fixture.begin(), Errors.INVALID_RECORD);
+
+            assertThat(error.action()).isEqualTo(Action.STOP);
+            assertThat(error.recordLevel()).isTrue();
+        }
+    }
+
+    @Test
+    void aFenceIsNoticedAfterTheReportOfARecreatedTopic(ReferenceCluster cluster) {
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster)) {
+            fixture.commit(5, IN);
+            recreate(fixture);
+            Transaction<String, String> transaction = fixture.begin();
+            OffsetsFixture.get(fixture.admin.fenceProducers(List.of("id")).all());
+
+            assertRecreated(failOutputDuringOffsets(cluster, transaction, Errors.PRODUCER_FENCED));
+            transaction.close();
+            assertThat(fixture.producer.beginTransaction().action()).contains(Action.RECREATE);
+        }
+    }
+
+    /** {@return the error of the commit} The output fails after the call for the offsets has begun. */
+    private static TxnError failOutputDuringOffsets(
+            ReferenceCluster cluster, Transaction<String, String> transaction, Errors ofOutput) {
+        cluster.faults().on(ApiKey.PRODUCE).answerWith(ofOutput);
+        Supplier<Optional<ConsumerGroupMetadata>> member = () -> {
+            assertThat(transaction.send(new ProducerRecord<>("out", "a"))).failsWithin(Duration.ofMinutes(1));
+            return Optional.of(OffsetsFixture.group());
+        };
+        transaction.sendOffsetsWithoutFlush(offsets(6, IN), member, Map.of());
+        return transaction.commit().error().orElseThrow();
     }
 
     private static void commitOffsets(TransactionalProducer<String, String> producer, TopicPartition... partitions) {

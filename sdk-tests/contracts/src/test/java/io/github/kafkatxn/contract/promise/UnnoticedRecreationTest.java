@@ -2,12 +2,15 @@ package io.github.kafkatxn.contract.promise;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -88,6 +91,37 @@ class UnnoticedRecreationTest extends PromiseFixture {
 
         eventually("the new records").until(() -> events.processed() == 6);
         assertEachOnceInAnyOrder(topics);
+    }
+
+    /** The broker refuses an output while the offsets of the deleted topic are on their way. */
+    @ParameterizedTest
+    @MethodSource("outputErrors")
+    void anOutputThatFailsInTheSameTransactionHidesNoRecordOfTheNewTopic(ApplicationKind kind, Errors ofOutput) {
+        Topics topics = topics(1);
+        feed(topics, 0, 3);
+        ProcessorEvents events = new ProcessorEvents();
+        AtomicBoolean armed = new AtomicBoolean();
+        var copy = topics.copy();
+        start(settings(kind, topics, Protocol.CLASSIC, events).on(topics.input(), (record, outputs) -> {
+            if (armed.getAndSet(false)) {
+                recreateWithRecords(topics, 1, 6);
+                cluster().faults().on(ApiKey.PRODUCE).topic(topics.out()).answerWith(ofOutput);
+                cluster().faults().on(ApiKey.TXN_OFFSET_COMMIT).delayAnswer(Duration.ofMillis(300));
+            }
+            copy.transform(record, outputs);
+        }));
+        probe().awaitCommittedOffset(topics.group(), topics.partition(0), 3);
+
+        armed.set(true);
+        feed(topics, 0, 1);
+
+        probe().awaitCommittedOffset(topics.group(), topics.partition(0), 6);
+        assertThat(probe().committedValues(topics.out())).hasSize(3 + 6).doesNotHaveDuplicates();
+        assertThat(probe().committedValues(topics.deadLetters())).isEmpty();
+    }
+
+    static Stream<Arguments> outputErrors() {
+        return withEachKind(Errors.TRANSACTION_ABORTABLE, Errors.INVALID_RECORD, Errors.PRODUCER_FENCED);
     }
 
     /** Recreates the topic and fills each partition, while the brokers hold these requests. */
