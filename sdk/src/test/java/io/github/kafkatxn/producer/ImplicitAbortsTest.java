@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.internal.client.RetryClock;
-import io.github.kafkatxn.internal.wire.IdleCache;
+import io.github.kafkatxn.producer.internal.KnownTopicIds;
 import io.github.kafkatxn.result.Action;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -64,7 +64,7 @@ class ImplicitAbortsTest {
                 new ListenerNotifier("id", List.of()),
                 new InputAdvice(),
                 aborts,
-                new IdleCache<>(Duration.ofMinutes(5)));
+                new KnownTopicIds(Duration.ofMinutes(5)));
         core.moveTo(ProducerState.READY);
         PrintStream before = System.err;
         var log = new ByteArrayOutputStream();

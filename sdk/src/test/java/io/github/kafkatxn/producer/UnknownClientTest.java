@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
-import io.github.kafkatxn.internal.wire.IdleCache;
 import io.github.kafkatxn.internal.wire.MissingCapabilityException;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
+import io.github.kafkatxn.producer.internal.KnownTopicIds;
 import io.github.kafkatxn.share.ShareAcknowledgements;
 import io.github.kafkatxn.share.ShareGroupMetadata;
 import io.github.kafkatxn.share.TransactionalShareConsumer;
@@ -47,7 +47,7 @@ class UnknownClientTest {
                     calls,
                     new LateRequests(client, Optional.empty()),
                     listeners,
-                    new IdleCache<>(Duration.ofMinutes(5)));
+                    new KnownTopicIds(Duration.ofMinutes(5)));
             client.initTransactions();
             client.beginTransaction();
             OffsetsPath path = sender.send(
