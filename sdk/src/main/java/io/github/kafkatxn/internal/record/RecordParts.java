@@ -52,7 +52,11 @@ public final class RecordParts {
         this.marginBytes = marginBytes;
     }
 
-    /** Makes few parts, and finds the usual records that are too large. */
+    /**
+     * For records that have not caused a timeout yet. Makes few parts, because each one costs a flush. That is enough
+     * to get a prompt rejection of a record that is too large in the usual case: no compression, and a topic that
+     * accepts at least {@value #LARGE_BYTES} bytes.
+     */
     public static RecordParts forFirstAttempt() {
         return new RecordParts(LARGE_BYTES, 32, 32, false, 0);
     }

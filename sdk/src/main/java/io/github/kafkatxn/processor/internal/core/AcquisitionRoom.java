@@ -4,18 +4,19 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Decides how many further records a member of a share group acquires while it still has some. It does so only for
- * workers that slow or failed records leave idle. Quick records get their commit first, so that one transaction has a
- * whole acquisition.
+ * Decides how many further records a member of a share group acquires while it still has some. It acquires more only if
+ * slow or failed records leave workers idle. If all records are quick, it commits them first, so that one transaction
+ * has all records of a poll.
  *
- * <p>The lane acquires nothing while as many records as workers wait for their commit, because the brokers are then
- * slow or unavailable. The same holds while a record waits for the ledger or for its turn to run alone, because a crash
- * would cost further records a delivery.
+ * <p>The member acquires nothing while it has as many uncommitted results as workers, because the brokers are then slow
+ * or unavailable. It also acquires nothing while a record has not started, for example one that may have crashed
+ * earlier members and must run alone. Another crash would raise the delivery count of each new record too.
  */
 final class AcquisitionRoom {
     /**
-     * The lane stops acquiring when it has this many records more than workers without a success since their poll. They
-     * can be a run of bad records. But in an outage of everything, each restart would cost them all a delivery.
+     * While no record succeeds, the member acquires at most this many records more than it has workers. It must acquire
+     * some, because good records may follow a series of bad ones. But if an outage fails every record, each restart
+     * would raise the delivery count of all records that it has collected.
      */
     static final int MOST_WITHOUT_SUCCESS = 200;
 
@@ -26,14 +27,17 @@ final class AcquisitionRoom {
     private final AcquisitionSize size;
     private long lastSuccess = Times.AT_ONCE;
 
-    /** Each queue has one record. */
+    /** In a share group, each acquired record has a queue of its own, so the list has one entry for each record. */
     AcquisitionRoom(List<PartitionQueue> records, int workers, AcquisitionSize size) {
         this.records = records;
         this.workers = workers;
         this.size = size;
     }
 
-    /** Only a commit proves a success, because the brokers can reject the outputs of a transform. */
+    /**
+     * Notes a success if the committed transaction has a record that has not failed. A transform that returns is no
+     * success yet, because the brokers can still reject its outputs.
+     */
     void committed(TransactionContents transaction, long now) {
         if (transaction.records.size() > transaction.failed.size()) {
             lastSuccess = now;
@@ -54,7 +58,8 @@ final class AcquisitionRoom {
         for (PartitionQueue queue : records) {
             BufferedRecord record = queue.oldest();
             if (record == null || record.is(RecordState.WAITING)) {
-                // The record needs a worker, at the latest when the input has passed it on.
+                // This record has not started: it waits for a worker, or the input still holds it back. It needs the
+                // next idle worker, so the member acquires no other record.
                 return 0;
             }
             bytes += record.size + queue.outputBytes;

@@ -9,17 +9,17 @@ import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Decides how many records a member of a share group acquires at once: about as many as its workers can finish soon.
- * With too few, the lane mostly waits for commits. With too many, other members have no work, and a crash adds a
- * delivery to records that have only waited.
+ * Decides how many records a member of a share group acquires with one poll: about as many as its workers can finish in
+ * a second. With too few, the member mostly waits for commits. With too many, other members have no work, and a crash
+ * raises the delivery count of records that have only waited.
  *
  * <p>The size begins at one record for each worker, at most doubles with each poll, and shrinks at once. Only the time
  * of the transforms counts, because smaller polls would not make slow commits faster.
  *
- * <p>The broker counts offsets, not records. If a sender commits each job by itself, a marker takes every other offset,
- * and the size could never grow without the gaps between the records. But slow jobs behind many gaps must not all go to
- * one member. So gaps count only if they arrive with records, and the size stays within what the workers could finish
- * if each offset had a job.
+ * <p>The size grows only if polls fill it, and the broker fills it with offsets, not with records. If a sender commits
+ * each record by itself, a transaction marker takes every other offset, and no poll would look full. So the gaps
+ * between the records of a poll count too. The size still stays within what the workers could finish if each offset had
+ * a record. Otherwise one member could acquire all the slow records that follow many gaps.
  */
 public final class AcquisitionSize {
     /** By default, a broker lets a whole group lock this many records of a partition. */
@@ -30,7 +30,7 @@ public final class AcquisitionSize {
 
     private static final long MOST_BYTES = 32L << 20;
 
-    /** The lane's part of the heap. */
+    /** The bytes of the JVM's heap that this lane may use. The lanes of all processors share the heap. */
     long heap;
 
     private final int workers;
@@ -39,13 +39,14 @@ public final class AcquisitionSize {
 
     private final Map<TopicPartition, Long> lastOffsets = new HashMap<>();
 
-    // The records that the workers have received since they were last idle
+    // The records that the workers have received since they were last idle: their number, the unused offsets between
+    // them, their size, and when the first one arrived
     private int records;
     private long gaps;
     private long bytes;
     private long since;
 
-    // The largest poll since the last review of the size
+    // The most offsets that the polls have used at once since the size was last checked, and the time of the next check
     private int mostOffsets;
     private long reviewAt = Times.AT_ONCE;
 
@@ -55,12 +56,12 @@ public final class AcquisitionSize {
         this.size = workers;
     }
 
-    /** {@return the size that a lane with this many workers never exceeds} */
+    /** {@return the most records that a member with this many workers ever acquires with one poll} */
     public static int largest(int workers) {
         return Math.max(workers, MOST_RECORDS);
     }
 
-    /** {@return the size for a consumer that cannot be resized} */
+    /** {@return how many records each poll acquires if the limit of the share consumer cannot change while it runs} */
     public static int fixed(int workers) {
         return Math.max(workers, Math.min(500, 50 * workers));
     }
@@ -75,7 +76,8 @@ public final class AcquisitionSize {
             long offset = record.input.offset();
             Long previous = lastOffsets.put(record.queue.partition, offset);
             long gap = previous == null ? 0 : Math.max(0, offset - previous - 1);
-            // Other members may have the offsets between two polls, so only the marker of the previous job counts.
+            // Before the first record of a partition in this poll, the gap may be records that other members have
+            // acquired. So at most one offset of it counts, for the transaction marker of the previous record.
             gaps += begun.add(record.queue.partition) ? Math.min(1, gap) : gap;
         }
         mostOffsets = Math.max(mostOffsets, usedOffsets());
@@ -89,7 +91,7 @@ public final class AcquisitionSize {
         return Math.min(MOST_BYTES, heap / 20);
     }
 
-    /** The workers have tried all acquired records, and need further ones. */
+    /** The workers have tried all acquired records. Sets the size of the next poll from the time that they took. */
     void finished(long now) {
         if (records == 0) {
             return;
@@ -102,7 +104,10 @@ public final class AcquisitionSize {
         forgetRecords();
     }
 
-    /** The member has lost records. The next failure should cost fewer records a delivery. */
+    /**
+     * The member has lost or released records, which raises their delivery counts. It returns to the smallest polls, so
+     * that another such failure affects few records.
+     */
     void lost() {
         size = workers;
         forgetRecords();
@@ -114,7 +119,11 @@ public final class AcquisitionSize {
         bytes = 0;
     }
 
-    /** A size that recent polls have not used expires, because the next records may be much slower. */
+    /**
+     * {@return how many records the next poll should acquire} Once a second, the size falls to twice what the polls
+     * have used. Otherwise a member would keep a large size while it is idle, and then acquire far too many records if
+     * the next ones are slow.
+     */
     int size(long now) {
         if (now >= reviewAt) {
             size = (int) Math.max(workers, Math.min(size, 2L * mostOffsets));
@@ -124,7 +133,10 @@ public final class AcquisitionSize {
         return size;
     }
 
-    /** {@return whether the lane acquires its records} It then commits them before it acquires many others. */
+    /**
+     * {@return whether the lane has ever acquired records, which means that it reads a share group} Such a lane commits
+     * the records of one poll before it acquires many others.
+     */
     boolean isInUse() {
         return inUse;
     }

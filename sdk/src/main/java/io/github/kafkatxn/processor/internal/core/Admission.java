@@ -12,17 +12,18 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which records of one poll reach the core, and where the consumer continues. Each record is taken, skipped by
- * a {@link Ruling}, or read again.
+ * Decides which records of one poll the lane buffers, and where the consumer continues. Each record is buffered,
+ * skipped, or left for a later poll, as its {@link Ruling} says.
  *
- * <p>It begins with {@link Reading#admission} and ends with {@link InputView#admit}. In between it uses no state of the
- * core, so the lane examines the records without the lock.
+ * <p>{@link Reading#admission} creates it, and {@link InputView#admit} applies it. In between it uses no shared state,
+ * so the polling thread examines the records without a lock.
  */
 public final class Admission {
     /**
      * The part of a poll that belongs to one partition.
      *
-     * @param complete how many of the records have their data. The others have exceeded the limit of the poll
+     * @param complete how many of the first records have their keys and values. The others came after the poll had
+     *     reached its limit of bytes, so the consumer must return them again
      * @param next the position of the consumer after the poll, if it has reported one
      */
     public record Polled(
@@ -32,7 +33,8 @@ public final class Admission {
             @Nullable OffsetAndMetadata next) {}
 
     /**
-     * The decision for one partition.
+     * What the lane does with the polled records of one partition: it buffers {@code records}, and has dropped
+     * {@code skipped} others.
      *
      * @param rewindTo the first record that the consumer must return again, or null
      * @param hold why the partition waits at that record, or null
@@ -49,7 +51,10 @@ public final class Admission {
 
     private final Set<PartitionQueue> withoutPosition;
 
-    /** The offsets of the misplaced records that an operator wants as dead letters. */
+    /**
+     * For each partition that has stopped at a record which is no input, such as the group's own dead letter: the
+     * offset of that record, if an operator has asked to make it a dead letter and continue.
+     */
     private final Map<PartitionQueue, Long> released;
 
     private final long now;
@@ -60,10 +65,11 @@ public final class Admission {
         this.now = now;
     }
 
-    /** Asks {@code rule} about each record in order, until one of them holds the partition. */
+    /** Asks {@code rule} about each record in order. Stops at the first record at which the partition must wait. */
     public Admitted add(Polled polled, Function<ConsumerRecord<byte[], byte[]>, Ruling> rule) {
-        // The poll that assigns a partition can return records before the lane has paused it. Without the topic id
-        // their offsets may belong to a deleted topic, so the lane reads them again.
+        // The consumer has no valid position here, so drop the records; a seek follows. For example, the poll that
+        // assigns a partition can return records before the lane knows the topic id. Their offsets may belong to a
+        // deleted topic of the same name.
         if (withoutPosition.contains(polled.queue)) {
             return new Admitted(List.of(), 0, null, null);
         }

@@ -11,7 +11,10 @@ import java.util.Optional;
  * @param failure describes its last failed attempt; empty if there is none
  */
 public record Blocker(BufferedRecord record, WaitReason reason, long since, String failure) {
-    /** A record without a failure blocks its partition only after this time. */
+    /**
+     * The status reports a record that is only slow, or waits for its commit, after this time. Shorter waits are
+     * normal.
+     */
     private static final long NORMAL_WAIT = Duration.ofSeconds(1).toNanos();
 
     static Optional<Blocker> of(
@@ -47,7 +50,8 @@ public record Blocker(BufferedRecord record, WaitReason reason, long since, Stri
                 || reason == WaitReason.OTHER_RECORDS;
         WaitReason throttled = usual && !paused && queue.backlog.front() != null ? scheduler.throttles(now) : null;
         if (throttled != null && (reason == WaitReason.OTHER_RECORDS || now - since <= NORMAL_WAIT)) {
-            // The partition may advance, but more slowly than it could.
+            // Report the rate limit, or the wait that another system has asked for. The partition may still advance,
+            // but more slowly than it could.
             return Optional.of(new Blocker(record, throttled, since, queue.failureOfOldest));
         }
         return usual && now - since <= NORMAL_WAIT

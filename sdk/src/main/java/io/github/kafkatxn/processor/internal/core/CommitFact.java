@@ -8,7 +8,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** The result of a {@link CommitStep}. */
+/** What a producer reports after it has carried out a {@link CommitStep}, such as a commit or an abort. */
 public sealed interface CommitFact {
     CommitFact DONE = new Done();
 
@@ -27,25 +27,33 @@ public sealed interface CommitFact {
     /**
      * A call has failed.
      *
-     * @param permanent whether a person has to change something
-     * @param hasSplit whether the producer has split record batches
+     * @param permanent whether each retry would fail too, until a person changes something such as a permission
+     * @param hasSplit whether the producer has split a record batch that a broker had rejected as too large
      */
     record Failed(TxnError error, boolean permanent, boolean hasSplit) implements CommitFact {}
 
     /**
      * The coordinator has confirmed the commit.
      *
-     * @param hasOwnConnection whether the offsets could have travelled beside the outputs
+     * @param hasOwnConnection whether the producer sends offsets on a separate connection, and so can send them while
+     *     outputs are still in flight
      */
     record Committed(boolean hasOwnConnection) implements CommitFact {}
 
-    /** Whether the transaction has ended, and the producer can begin another one. */
+    /**
+     * The result of an abort, or of the replacement of a producer: whether the producer can now begin a transaction.
+     */
     record Usable(boolean usable) implements CommitFact {}
 
-    /** The committed offsets of a consumer group, while no open transaction has offsets of these partitions. */
+    /**
+     * The committed offsets of a consumer group. They are stable: no open transaction had offsets of these partitions.
+     */
     record Offsets(Map<TopicPartition, OffsetAndMetadata> committed) implements CommitFact {}
 
-    /** The answer of an input without offsets. */
+    /**
+     * The answer of a share group to the question whether a transaction was committed. It has no committed offsets to
+     * compare, so the code that reads the group names the outcome directly.
+     */
     record Settled(CommitOutcome outcome) implements CommitFact {}
 
     /**
@@ -60,7 +68,10 @@ public sealed interface CommitFact {
     /** The number of partitions of each topic that a broker has described; 0 for a deleted one. */
     record PartitionCounts(Map<String, Integer> counts) implements CommitFact {}
 
-    /** The records with an output that its topic forbids, and the exception that a broker would return. */
+    /**
+     * The records with an output that its topic would reject, for example as too large. Each one has the exception that
+     * a broker would return.
+     */
     record Violations(Map<BufferedRecord, Throwable> violations) implements CommitFact {}
 
     /** How long the lane waits before its next transaction. */

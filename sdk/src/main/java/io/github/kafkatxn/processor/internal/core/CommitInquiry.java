@@ -24,11 +24,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out whether a transaction was committed. It is a part of {@link CommitProtocol}. The next transaction cannot
- * commit meanwhile.
+ * Finds out whether a transaction was committed, after its commit has failed or had no response. It is a part of
+ * {@link CommitProtocol}. The next transaction cannot commit meanwhile.
  *
- * <p>First an abort or a new producer ends the transaction, so that its outcome cannot change. Then the producer asks
- * and probes until there is a {@link CommitProof}.
+ * <p>First an abort or a new producer ends the transaction, so that its outcome cannot change. Then the lane compares
+ * the committed offsets of the group with those of the transaction. If they differ, the answer may come from a former
+ * coordinator. So the producer writes offsets in a transaction that it aborts, the <i>probe</i>, and asks the broker
+ * that has accepted this write. {@link CommitProof} judges the answers.
  */
 final class CommitInquiry {
     private enum Stage {
@@ -47,7 +49,10 @@ final class CommitInquiry {
     private Stage stage = Stage.BEGINNING;
     private boolean stopping;
 
-    /** Whether a broker has acknowledged a probe since the last failure. */
+    /**
+     * Whether a broker has accepted a trial write of offsets since the last failure. That proves that it is the current
+     * group coordinator, so its offsets are up to date.
+     */
     private boolean probed;
 
     /** Whether a call has failed since the last back-off. */
@@ -59,10 +64,10 @@ final class CommitInquiry {
     /** The last failure. */
     private TxnError error;
 
-    /** The partitions of the last question. */
+    /** The partitions whose committed offsets the lane has last asked for. */
     private List<PartitionQueue> asked = List.of();
 
-    /** Null until the inquiry has ended. */
+    /** Whether the transaction was committed, or why that stays unknown. Null until the inquiry has ended. */
     @Nullable
     CommitOutcome outcome;
 
@@ -120,7 +125,8 @@ final class CommitInquiry {
             failed(failed.error());
             return proceed();
         }
-        // The new owner of a lost partition may have committed the same offset meanwhile.
+        // The member has lost a partition while it waited for the answer. The new owner may have committed the same
+        // offset, which would look like this transaction's commit. So ask again without that partition.
         if (!asked.equals(transaction.provingPartitions())) {
             return proceed();
         }

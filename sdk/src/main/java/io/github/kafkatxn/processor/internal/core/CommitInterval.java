@@ -7,13 +7,18 @@ final class CommitInterval {
     /** During a backlog, a transaction sends at least this long. With fewer commits, the lane catches up sooner. */
     private static final long BACKLOG = Duration.ofMillis(50).toNanos();
 
-    /** While this many records wait, here or at the brokers, a longer transaction delays none of them much more. */
+    /**
+     * A backlog is deep if this many records wait, in memory or at the brokers. They wait long anyway, so a transaction
+     * may then collect records for {@link #DEEP_BACKLOG}.
+     */
     private static final long DEEP_RECORDS = 5_000;
 
     private static final long DEEP_BACKLOG = Duration.ofMillis(250).toNanos();
 
     /**
-     * A commit writes a replicated marker to each of its partitions, so a lane writes about one marker in this time.
+     * A transaction collects records this long for each output partition of the previous one, up to {@link #WIDEST}. A
+     * commit makes the brokers write a marker to each partition, so this keeps a lane at about one marker a
+     * millisecond.
      */
     private static final long PER_PARTITION = Duration.ofMillis(1).toNanos();
 
@@ -34,19 +39,20 @@ final class CommitInterval {
         this.current = shortest;
     }
 
-    /** A transaction with records accepts no more of them. */
+    /** A transaction with records accepts no more of them, so the interval of the next one begins now. */
     void ended(long now) {
         start = now;
     }
 
-    /** The last transaction has written to this many partitions. */
+    /** Adapts the interval to the number of partitions to which the last transaction has written. */
     void touched(int partitions) {
         current = Math.max(shortest, Math.min(longest, partitions * PER_PARTITION));
     }
 
     /**
-     * The interval begins again, and is as long as during a backlog. Quick transforms of one acquisition then need only
-     * one transaction, which ends as soon as the input is exhausted.
+     * A member of a share group has acquired records, so the interval begins again, and lasts at least
+     * {@link #BACKLOG}. Quick transforms of these records then fit into one transaction. That adds no delay, because
+     * the transaction ends as soon as the workers have finished them all.
      */
     void restart(long now) {
         start = now + Math.max(0, BACKLOG - current);
@@ -66,9 +72,9 @@ final class CommitInterval {
     }
 
     /**
-     * {@return whether the producer must not send yet} With many partitions, early requests would each add a few
-     * partitions to the transaction, and write a small record batch to each. That costs the brokers more than the
-     * markers.
+     * {@return whether the producer must keep its outputs until the interval ends} This applies to few records for many
+     * partitions. If the producer sent them as they come, each request would add a few partitions to the transaction,
+     * and write a small record batch to each. That costs the brokers more than the commit itself.
      */
     boolean holdsOutputs(long now) {
         return current > shortest && now < start + current && memory.records() < Pace.RECORDS_AT_ONCE;

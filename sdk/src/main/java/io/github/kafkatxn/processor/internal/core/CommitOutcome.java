@@ -4,14 +4,20 @@ package io.github.kafkatxn.processor.internal.core;
 public enum CommitOutcome {
     /** The coordinator has confirmed a repeated commit. */
     COMMITTED_ON_RETRY,
-    /** The input shows that the transaction was committed. */
+    /** The committed offsets of the group show that the transaction was committed. */
     COMMITTED,
-    /** The input shows that the transaction was not committed. */
+    /** The committed offsets of the group show that the transaction was not committed. */
     NOT_COMMITTED,
-    /** Other members own all its partitions. They continue at the committed offsets. */
+    /**
+     * The outcome stays unknown, because other members now own all partitions of the transaction. They continue at the
+     * committed offsets, which is right in either case.
+     */
     TAKEN_OVER,
-    /** The input cannot tell. The lane continues with the records that it still has. */
+    /**
+     * No offsets can show the outcome: the input is a share group, or the transaction has only repeated offsets that
+     * the group already had. The lane continues with the records that it still has.
+     */
     UNKNOWN,
-    /** The lane stops without an answer, so it must not send the outputs again. */
+    /** The lane stops before it knows the outcome. It must not send the outputs again, as they may be committed. */
     UNANSWERED
 }

@@ -34,8 +34,10 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how one transaction ends, after its producer has sent the outputs. It receives a {@link CommitFact}, and
- * returns the next {@link CommitStep}.
+ * Decides how one transaction ends, after its producer has sent the outputs. It receives the result of the last step, a
+ * {@link CommitFact}, and returns the next {@link CommitStep}. To <i>hand over</i> is to let the lane's other producer
+ * send the next outputs. The <i>input</i> is the offsets or the share acknowledgements. The <i>inquiry</i> finds out
+ * whether the transaction was committed, and <i>examine</i> looks for an output that has made it fail.
  *
  * <pre>
  * hand over ─> add input ─> commit ─┬─────────────────────> await markers ─> report commit
@@ -45,7 +47,8 @@ import org.jspecify.annotations.Nullable;
  *   abort ──────────────────────────────────────────────────> examine ─> send again, or give up in a stop
  * </pre>
  *
- * <p>The client repeats requests by itself, so even a refusal may follow a commit whose response was lost.
+ * <p>In a consumer group, even a refused commit needs the inquiry. KafkaProducer repeats requests by itself, so the
+ * first one may have committed and lost its response, and only the repetition was refused.
  */
 public final class CommitProtocol {
     private enum Stage {
@@ -82,7 +85,10 @@ public final class CommitProtocol {
     private long retryAt;
     private boolean commitWasSent;
 
-    /** Null while nothing has failed, and if the transaction aborts only because of the previous one. */
+    /**
+     * The last failure of this transaction. Null while nothing has failed, also if it aborts only because the previous
+     * transaction was not committed.
+     */
     private @Nullable Failed failure;
 
     /** Whether the producer can begin another transaction. */
@@ -94,7 +100,8 @@ public final class CommitProtocol {
     private @Nullable CommitOutcome outcome;
 
     /**
-     * Creates the decisions for a transaction that has just begun. All transactions of a producer share the detector.
+     * Creates the protocol for a transaction that has just begun. All transactions of a producer share one
+     * {@code duplicateName}, because it counts how often that producer is fenced.
      */
     public CommitProtocol(
             ProducerView core, TransactionContents transaction, CommitRules rules, DuplicateName duplicateName) {
@@ -190,8 +197,10 @@ public final class CommitProtocol {
     }
 
     /**
-     * The group coordinator accepts a late request with the offsets until it has the marker, and keeps the offset that
-     * was written last. So the other producer must not write its offsets before the marker.
+     * The commit has succeeded. If a request with its offsets had no response, that request may still be on its way.
+     * The group coordinator accepts it until the transaction marker arrives, and keeps the offset that was written
+     * last. So the lane then waits for the markers. Otherwise the late request could overwrite the offsets of the next
+     * transaction.
      */
     private CommitStep committed(Committed committed) {
         outcome = failure == null ? null : CommitOutcome.COMMITTED_ON_RETRY;
@@ -216,7 +225,10 @@ public final class CommitProtocol {
         return completeInput();
     }
 
-    /** The input comes first. When the core has no more records, a stopping lane closes its share consumer. */
+    /**
+     * Reports the commit to the code that reads the group, before the records leave the memory. A stopping lane closes
+     * its share consumer as soon as it has no records, and could then no longer acknowledge them.
+     */
     private CommitStep completeInput() {
         return move(Stage.COMPLETING_INPUT, new CompleteInput(ending()));
     }
@@ -252,7 +264,9 @@ public final class CommitProtocol {
     }
 
     private CommitStep aborted(boolean succeeded) {
-        // A stopping lane creates no producer, and this one may still commit the records of other topics.
+        // After the abort, the producer can be used again, unless it has noticed that a topic was created again. A
+        // stopping lane keeps even such a producer: it creates no new one, and this one may still commit the records of
+        // other topics.
         usable = succeeded && (stopping || !TopicRecreation.needsNewProducer(cause()));
         // Check the time only now, because a slow abort also shows that the brokers are slow.
         if (isSlow()) {
@@ -334,7 +348,9 @@ public final class CommitProtocol {
             // During a stop, the lane does not replace a producer whose transaction has failed.
             return giveUp();
         }
-        // The previous transaction may be in doubt. Its question waits until no open transaction has offsets.
+        // If the abort has failed, the offsets that this transaction has sent early are still pending. They would block
+        // the other producer, which may be fetching the committed offsets to learn the outcome of its own commit. So
+        // replace the producer, which ends the transaction, before waiting for the other one.
         return !usable && transaction.hasEarlyOffsets
                 ? move(Stage.REPLACING_FIRST, new Replace(reason()))
                 : returnRecords();
@@ -356,7 +372,11 @@ public final class CommitProtocol {
         return stopping ? endCommits(null) : move(Stage.REPLACING_LAST, new Replace(reason()));
     }
 
-    /** The previous transaction may still commit. The other producer must not send the records of this one again. */
+    /**
+     * Ends all commits of a stopping lane. It first waits for the previous transaction, which may still commit. The
+     * records of this transaction are not given back, because the other producer must not send them again: they may be
+     * committed.
+     */
     private CommitStep giveUp() {
         if (core.waitsForPrevious(transaction.producer)) {
             return move(Stage.GIVING_UP, new Wait());

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings on which the end of a transaction depends.
  *
- * @param lane the number of the lane
+ * @param lane the number of this member of the group within its processor
  * @param instanceName null unless the application has named the instance
  */
 public record CommitRules(
@@ -15,7 +15,10 @@ public record CommitRules(
     public enum Evidence {
         /** The committed offsets of a consumer group. */
         OFFSETS,
-        /** Nothing, as in a share group. The input decides what becomes of the records of a commit in doubt. */
+        /**
+         * Nothing, as in a share group, which has no committed offsets. After a commit with an unknown outcome, the
+         * code that reads the group decides whether to release the records or to send their outputs again.
+         */
         NONE
     }
 }

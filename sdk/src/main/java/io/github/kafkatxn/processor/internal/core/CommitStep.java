@@ -12,9 +12,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The next step of a producer that has sent the outputs of its transaction. The producer answers each step with a
- * {@link CommitFact}. An error in a step says why the step is necessary. It is in doubt only if the transaction may
- * have been committed.
+ * What a producer must do next to end its transaction, after it has sent the outputs. The producer answers each step
+ * with a {@link CommitFact}. If a step has a {@code reason}, that error has made the step necessary. It is marked as in
+ * doubt only if the transaction may have been committed.
  */
 public sealed interface CommitStep {
 
@@ -26,14 +26,17 @@ public sealed interface CommitStep {
     }
 
     /**
-     * What a producer does for each step. The commit thread and the simulation both implement it, so neither can omit a
-     * step. An action without a result answers {@code Done}.
+     * The calls with which a producer carries out the steps, one method for each. The commit thread and the simulation
+     * in the tests both implement it, so neither can omit a step. A step whose method returns nothing is answered with
+     * {@code Done}.
      */
     interface Actions {
-        /** {@return {@code Done} or {@code Failed}} */
+        /**
+         * Adds the offsets or the share acknowledgements to the transaction. Returns {@code Done} or {@code Failed}.
+         */
         CommitFact addInput() throws InterruptedException;
 
-        /** {@return {@code Committed} or {@code Failed}} */
+        /** Commits the transaction. Returns {@code Committed} or {@code Failed}. */
         CommitFact commit();
 
         Usable abort();
@@ -42,13 +45,19 @@ public sealed interface CommitStep {
 
         Usable awaitMarkers(AwaitMarkers step) throws InterruptedException;
 
-        /** {@return {@code Offsets}, {@code Settled} or {@code Failed}} */
+        /**
+         * Asks whether the transaction was committed. Returns the {@code Offsets} of a consumer group, {@code Settled}
+         * in a share group, or {@code Failed}.
+         */
         CommitFact ask(Ask step) throws InterruptedException;
 
-        /** {@return {@code Done} or {@code Failed}} */
+        /** Writes offsets as a trial, in a transaction that will be aborted. Returns {@code Done} or {@code Failed}. */
         CommitFact probe(Probe step);
 
-        /** {@return {@code Offsets} or {@code Failed}} */
+        /**
+         * Fetches the committed offsets from the broker that has accepted the trial write. Returns {@code Offsets} or
+         * {@code Failed}.
+         */
         CommitFact askProbedBroker(AskProbedBroker step) throws InterruptedException;
 
         void backOff(BackOff step) throws InterruptedException;
@@ -76,11 +85,15 @@ public sealed interface CommitStep {
      * How a transaction has ended.
      *
      * @param outcome null if the commit was confirmed at once, or was certainly not made
-     * @param wasInDoubt whether the first error has left the commit in doubt, in contrast to a refusal
+     * @param wasInDoubt whether the error has left the outcome open, as a timeout does; false if a broker has refused
+     *     the commit
      */
     record Ending(@Nullable CommitOutcome outcome, boolean wasInDoubt) {}
 
-    /** Wait for a change of the core. The caller of the protocol does that itself. */
+    /**
+     * Wait until the other producer's transaction has advanced, and then ask for the next step again. The caller of
+     * {@link CommitProtocol} does the waiting, so this step has no action.
+     */
     record Wait() implements CommitStep {
         @Override
         public CommitFact carryOut(Actions actions) {
@@ -123,7 +136,11 @@ public sealed interface CommitStep {
         }
     }
 
-    /** Like {@link Replace}, but the transaction is committed, and nothing has failed. */
+    /**
+     * Replace the producer after a successful commit, only because the init of the new one waits for the transaction
+     * markers. Until its marker arrives, the group coordinator would accept a late request with the offsets of this
+     * transaction, which could overwrite those of the next one.
+     */
     record AwaitMarkers(TxnError reason) implements CommitStep {
         @Override
         public CommitFact carryOut(Actions actions) throws InterruptedException {
@@ -132,8 +149,8 @@ public sealed interface CommitStep {
     }
 
     /**
-     * Ask whether the transaction was committed; any broker may answer. A consumer group names the offsets of these
-     * partitions.
+     * Ask whether the transaction was committed. In a consumer group, fetch the committed offsets of these partitions
+     * from whichever broker the cluster names as the coordinator.
      */
     record Ask(List<PartitionQueue> partitions) implements CommitStep {
         @Override
@@ -142,7 +159,10 @@ public sealed interface CommitStep {
         }
     }
 
-    /** Begin a transaction, and write the offsets of these partitions as a member of the group. Never commit it. */
+    /**
+     * Begin a transaction, and write the offsets of these partitions as a member of the group. Never commit it. Only
+     * the current group coordinator can accept the write, so this shows which broker has up-to-date offsets.
+     */
     record Probe(List<PartitionQueue> partitions) implements CommitStep {
         @Override
         public CommitFact carryOut(Actions actions) {
@@ -150,7 +170,10 @@ public sealed interface CommitStep {
         }
     }
 
-    /** Fetch the offsets from the broker that has written the probe. */
+    /**
+     * Fetch the committed offsets from the broker that has just accepted the trial write of {@link Probe}. Another
+     * broker could be a former coordinator with old offsets.
+     */
     record AskProbedBroker(List<PartitionQueue> partitions) implements CommitStep {
         @Override
         public CommitFact carryOut(Actions actions) throws InterruptedException {
@@ -158,7 +181,7 @@ public sealed interface CommitStep {
         }
     }
 
-    /** Wait before the next question. */
+    /** A call has failed. Wait before the next attempt to find out whether the transaction was committed. */
     record BackOff(TxnError reason) implements CommitStep {
         @Override
         public CommitFact carryOut(Actions actions) throws InterruptedException {
@@ -176,7 +199,10 @@ public sealed interface CommitStep {
         }
     }
 
-    /** Tell the input that the transaction is committed. */
+    /**
+     * Tell the code that reads the group that the transaction is committed, for example so that it can acknowledge the
+     * records of a share group.
+     */
     record CompleteInput(Ending ending) implements CommitStep {
         @Override
         public CommitFact carryOut(Actions actions) {
@@ -185,7 +211,10 @@ public sealed interface CommitStep {
         }
     }
 
-    /** Give the records back to the input, and name the outputs that have failed. */
+    /**
+     * The transaction counts as not committed. Tell the code that reads the group, and report which outputs the
+     * producer could not deliver.
+     */
     record Examine(Ending ending, TxnError reason) implements CommitStep {
         @Override
         public CommitFact carryOut(Actions actions) throws InterruptedException {
@@ -201,7 +230,10 @@ public sealed interface CommitStep {
         }
     }
 
-    /** Read the limits of these topics again, and compare the outputs of these records with them. */
+    /**
+     * Read the settings of these topics again, such as {@code max.message.bytes}. Report which of these records have an
+     * output that the topics would reject.
+     */
     record CheckLimits(Set<String> topics, List<BufferedRecord> records) implements CommitStep {
         @Override
         public CommitFact carryOut(Actions actions) {
@@ -209,7 +241,7 @@ public sealed interface CommitStep {
         }
     }
 
-    /** Log the findings about the outputs. */
+    /** Log which outputs were too large or too slow, and which batches now run record by record. */
     record ReportOutputs(List<OutputFinding> findings) implements CommitStep {
         @Override
         public CommitFact carryOut(Actions actions) {
@@ -219,7 +251,8 @@ public sealed interface CommitStep {
     }
 
     /**
-     * Count and report the failure of the cluster.
+     * Count and log a failure that the cluster has caused, and not a record. The answer is the pause before the next
+     * transaction.
      *
      * @param hasDiscardedOutputs whether the next attempt has other outputs than this transaction had
      */
@@ -230,7 +263,7 @@ public sealed interface CommitStep {
         }
     }
 
-    /** The transaction is committed, and the core has removed its records. The last step. */
+    /** Report the commit to the listeners. Its records have already left the memory. The last step. */
     record ReportCommit() implements CommitStep {
         @Override
         public CommitFact carryOut(Actions actions) {
@@ -239,7 +272,7 @@ public sealed interface CommitStep {
         }
     }
 
-    /** The core has the records back, and a producer sends their outputs again. The last step. */
+    /** The transaction has failed, and a later one sends the outputs of its records again. The last step. */
     record SendAgain() implements CommitStep {
         @Override
         public CommitFact carryOut(Actions actions) {

@@ -1,12 +1,15 @@
 package io.github.kafkatxn.processor.internal.core;
 
 /**
- * Limits how many transforms of a lane run at once, after another system has asked the whole processor to wait. All
- * calls that are under way when the next refusal begins are refused too. So a refusal halves their number, and
- * successes raise it again.
+ * Limits how many transforms of a lane run at once, after a system that they call has asked the whole processor to
+ * wait, for example with HTTP status 429. When that system next reaches its limit, it refuses all calls that are under
+ * way, so fewer parallel calls waste less. Each refusal halves their number, and successes raise it again.
  */
 final class Concurrency {
-    /** Each round of successful transforms raises the limit by a tenth. */
+    /**
+     * Each successful transform raises the limit by this much, so the limit grows by a tenth when all running ones
+     * succeed.
+     */
     private static final double GROWTH = 0.1;
 
     private final int workers;
@@ -31,7 +34,10 @@ final class Concurrency {
         limit = Math.min(workers, limit + GROWTH);
     }
 
-    /** The other refusals of the same round have no further effect. */
+    /**
+     * Halves the limit, unless the task began before the last halving. Parallel calls are refused together, and must
+     * count as one refusal.
+     */
     void refused(Task task, long now) {
         if (task.startedAt > halvedAt) {
             limit = Math.max(1, Math.min(limit, running) / 2);

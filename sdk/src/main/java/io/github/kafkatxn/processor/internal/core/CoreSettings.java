@@ -6,9 +6,11 @@ import java.time.Duration;
  * The settings on which the decisions of a lane depend.
  *
  * @param workers how many transforms can run at once
- * @param pausesTransforms whether a pause holds back the records in memory. Otherwise the lane finishes them
+ * @param pausesTransforms whether a pause also keeps the buffered records from starting. Otherwise the lane still
+ *     finishes them
  * @param adaptsInterval whether the commit interval grows with the number of output partitions
- * @param maxDeadLettersInARow for each topic; {@link Integer#MAX_VALUE} for no limit
+ * @param maxDeadLettersInARow limits the dead letters of each topic between two successes, as {@link DeadLetterGuard}
+ *     explains; {@link Integer#MAX_VALUE} for no limit
  * @param countsMoves whether that limit also applies to moves to a retry topic
  */
 public record CoreSettings(

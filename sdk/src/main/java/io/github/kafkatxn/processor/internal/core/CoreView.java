@@ -6,8 +6,8 @@ import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * The questions that every part of a lane may ask. Each part has its own view of the {@link LaneCore}, which adds its
- * events.
+ * The queries about the state of a lane that each of its threads may make. The input, the workers, the producers and
+ * the status each have a subclass, which adds the events that they report to the {@link LaneCore}.
  */
 public abstract class CoreView {
     final LaneCore core;
@@ -33,7 +33,10 @@ public abstract class CoreView {
         return core.paused;
     }
 
-    /** {@return whether a pause of the lane, or a hold of the topic, keeps further transforms from starting} */
+    /**
+     * {@return whether no transform of this partition may start, because the lane or the topic is paused, or the
+     * brokers deny access to the topic}
+     */
     public boolean isPaused(PartitionQueue queue) {
         return core.paused || !queue.state.startsTransforms();
     }
@@ -46,14 +49,18 @@ public abstract class CoreView {
         return core.memory.records() == 0;
     }
 
-    /** {@return whether a transform of this partition runs, or a commit is to come} */
+    /** {@return whether a transform of this partition runs, or the partition has results or offsets to commit} */
     public boolean isWorkingOn(PartitionQueue queue) {
-        // The removal of a partition would abort a commit that has its position, with the records of other partitions.
+        // An open transaction may have an offset of a revoked partition, but none of its records. If the lane dropped
+        // the partition now, that transaction would have to abort, with the records of other partitions.
         boolean wouldAbort = queue.ownership == Ownership.LEAVING && queue.isInCommit();
         return queue.backlog.isRunning() || (core.commits() && (queue.mustCommit() || wouldAbort));
     }
 
-    /** {@return whether a commit is to come} Records that wait for their transform do not count. */
+    /**
+     * {@return whether any partition has results or a start offset that the lane still has to commit} Records that wait
+     * for their transform do not count.
+     */
     public boolean mustCommit() {
         return core.commits() && core.partitions.stream().anyMatch(PartitionQueue::mustCommit);
     }

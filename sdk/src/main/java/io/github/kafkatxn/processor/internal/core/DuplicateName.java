@@ -10,14 +10,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects another running instance with the same name. Each producer of a lane counts its own fencings. After too many,
- * the lane stops without replacing that producer, so the other instance keeps the id.
+ * Detects another running instance with the same name. Both have the same transactional ids, so they fence each other
+ * again and again. Each of the two producers of a lane counts how often it is fenced. After too many times, the lane
+ * stops without replacing that producer, so the other instance keeps the id.
  *
- * <p>Usually both producers are fenced, and the first one decides. But an instance that settles a commit in doubt uses
- * only the id of that commit, and cannot finish while this one keeps taking it.
+ * <p>Either producer alone can stop the lane. Usually both are fenced, and producer 0 reaches its limit first. But
+ * while the other instance finds out whether a commit has succeeded, it uses only the id of that commit. It cannot
+ * finish while this instance keeps taking that id back.
  */
 public final class DuplicateName {
-    /** With equal limits, each instance could stop because of another producer. */
+    /**
+     * Producer 1 tolerates this many more fencings than producer 0. With equal limits, both instances could stop at the
+     * same time: one because of its producer 0, and the other because of its producer 1.
+     */
     private static final int EXTRA_OF_SECOND_PRODUCER = 6;
 
     private final CommitRules rules;
@@ -37,7 +42,9 @@ public final class DuplicateName {
         if (rules.instanceName() == null || !Fencing.ofProducer(error.cause(), transaction.isExpired(now))) {
             return null;
         }
-        // A member of a consumer group may notice only after the fencing that the group has removed it.
+        // When the group removes a member, the next owner of its partitions fences it. The member may learn of its
+        // removal only later. So if it has since lost all partitions of the last fenced transaction, that fencing was
+        // no sign of a second instance with its name.
         if (rules.evidence() == CommitRules.Evidence.OFFSETS
                 && !fenced.isEmpty()
                 && fenced.stream().allMatch(queue -> queue.ownership == Ownership.LOST)) {

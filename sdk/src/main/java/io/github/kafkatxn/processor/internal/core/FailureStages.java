@@ -4,19 +4,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The failures of one topic for the {@link DeadLetterGuard}. A success speaks only for the stages that it has passed.
+ * The failures of one topic for the {@link DeadLetterGuard}, by the stage at which a record has failed: the
+ * deserializer of the value, the transform, or the write of the outputs. A success shows only that the stages work
+ * which it has passed. For example, a tombstone shows nothing about the deserializer of the values.
  */
 final class FailureStages {
 
-    /** The failures that one kind of success refutes. */
+    /**
+     * The failures at one stage of processing, such as the transform. Only a record that passes this stage shows that
+     * it works.
+     */
     static final class Stage {
         final Suspects suspects = new Suspects();
 
-        /** Null if no record has used its attempts since the last success. */
+        /** The current series of records that have used their attempts; null if none has since the last success. */
         @Nullable
         FailureRun run;
 
-        /** A failure counts for this run if its attempt began before the end of the run. */
+        /**
+         * The previous series of failures, which a success has ended. An attempt that began before that end and fails
+         * later still counts for it, because it may have met the same outage.
+         */
         @Nullable
         FailureRun ended;
 
@@ -26,20 +34,24 @@ final class FailureStages {
     }
 
     /**
-     * The deserializer of the value has failed, which a tombstone never calls. A record stays here until it has a
-     * result. Otherwise changing failures could postpone its timed release forever.
+     * The failures in the deserializer of the value, which a tombstone never calls. A record stays at this stage until
+     * it has a result, even if a later attempt fails elsewhere. Otherwise each change of the stage would restart the
+     * timer after which it is given up, and it could wait forever.
      */
     final Stage values = new Stage();
 
-    /** Any other part of an attempt has failed. */
+    /** The failures in any other part of an attempt, such as the transform or a serializer. */
     final Stage transforms = new Stage();
 
-    /** The brokers have rejected an output. A transform that returns shows nothing about that. Only a commit does. */
+    /**
+     * The records whose outputs a broker has rejected. A transform that returns does not show that the brokers accept
+     * outputs again, so only a commit counts as a success here.
+     */
     final Stage outputs = new Stage();
 
     final List<Stage> all = List.of(values, transforms, outputs);
 
-    /** {@return the stage of a task that has failed} */
+    /** {@return where the first record of a task has failed: in its outputs, its value's deserializer, or elsewhere} */
     Stage of(Task task) {
         if (outputs.suspects.contains(task.first)) {
             return outputs;
@@ -48,9 +60,10 @@ final class FailureStages {
     }
 
     /**
-     * {@return the run of {@link #transforms} for {@link #values}, and the reverse; null if there is none} The two
-     * share the total of 4n and their timed releases. So an outage that breaks both costs no more letters than one that
-     * breaks one.
+     * {@return the current series of failures of {@link #transforms} for {@link #values}, and the reverse; null if
+     * there is none} The two share the limit for dead letters, and the timer after which waiting records are given up.
+     * So an outage that breaks both the deserializer and the transform costs no more records than one that breaks only
+     * one.
      */
     @Nullable
     FailureRun siblingRun(Stage stage) {
@@ -65,7 +78,7 @@ final class FailureStages {
         return counted;
     }
 
-    /** {@return how many records of other stages have left without certain evidence} */
+    /** {@return how many records were given up at the other stages without proof that they are bad} */
     long leftBeside(Stage stage) {
         FailureRun sibling = siblingRun(stage);
         return countedBeside(stage) + (sibling == null ? 0 : sibling.uncountedForOthers());
@@ -76,7 +89,7 @@ final class FailureStages {
         return (stage.run != null && stage.run.suspendsUnblamed()) || (sibling != null && sibling.suspendsUnblamed());
     }
 
-    /** {@return whether an attempt that speaks for this stage has ever succeeded} */
+    /** {@return whether any record has ever passed this stage} For rejected outputs, a successful transform counts. */
     boolean hasSucceeded(Stage stage) {
         return (stage == values ? values : transforms).suspects.hasSucceeded();
     }

@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  *     failure
  * @param rejection a failure that the worker reports instead of calling the transform, because a topic has rejected an
  *     output of the last attempt
- * @param unstored a dead letter or a move that the worker must store in the database instead of calling the transform
- * @param tooLarge the last move that its retry topic could not hold
+ * @param unstored a dead letter, or a record for a retry topic, that the worker must store in the database instead of
+ *     calling the transform
+ * @param tooLarge the result of the last move to a retry topic, if the record was too large for that topic
  * @param unwanted whether an operator has asked for its dead letter. The worker then does not call the transform
  */
 public record History(
@@ -35,7 +36,7 @@ public record History(
                 unwanted);
     }
 
-    /** {@return the fate of {@link #tooLarge}, or null} */
+    /** {@return the move to a retry topic that has failed because the record was too large for it, or null} */
     public Fate.@Nullable Retry tooLargeMove() {
         return tooLarge != null && tooLarge.fate() instanceof Fate.Retry move ? move : null;
     }

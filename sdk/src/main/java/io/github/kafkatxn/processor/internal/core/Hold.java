@@ -3,7 +3,8 @@ package io.github.kafkatxn.processor.internal.core;
 import io.github.kafkatxn.processor.WaitReason;
 
 /**
- * Why the lane does not read a partition although it has a position.
+ * Why the lane does not fetch from a partition although the consumer knows where to continue: for example, an operator
+ * has paused the topic, or the brokers deny access to it.
  *
  * @param since when the hold began
  * @param detail the cause and the remedy, for an operator; can be empty

@@ -8,16 +8,20 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the order of the keys in one partition. A record may run if it is the first of its line, and no other record of
- * the line runs. Two keys with the same hash share a line.
+ * Keeps the order of the records of each key in one partition. The unfinished records of a key form a <i>line</i>. A
+ * record may run if it is the first of its line, and no other record of the line runs. Two keys with the same hash
+ * share a line.
  */
 final class KeyLines {
-    /** The records of a key that have reached the front of the partition, and are not transformed. */
+    /**
+     * The records of one key that are running, have failed, or wait for such a record. Later records of the key join
+     * when the partition reaches them.
+     */
     private static final class Line {
         final TreeSet<BufferedRecord> records = new TreeSet<>(BufferedRecord.IN_ORDER);
         boolean running;
 
-        /** Whether a record has failed, and none has succeeded since. */
+        /** Whether a record of this key has failed, and none has succeeded since. */
         boolean fails;
 
         int behindFailure() {
@@ -28,7 +32,7 @@ final class KeyLines {
     private final boolean ordered;
     private final Map<Integer, Line> lines = new HashMap<>();
 
-    /** How many records wait behind the first one of a failing key. */
+    /** How many records wait because an earlier record with their key has failed. */
     int behindFailures;
 
     KeyLines(TransformOrder order) {
@@ -38,7 +42,8 @@ final class KeyLines {
     /**
      * Returns whether a record may run now. Otherwise it is blocked until {@link #release} returns it.
      *
-     * @param parallel whether the lane has several workers. A single worker needs a line only after a failure
+     * @param parallel whether the lane has several workers. A single worker keeps the order by itself, so it tracks a
+     *     key only after a failure
      */
     boolean acquire(BufferedRecord record, boolean parallel) {
         Line line = parallel || lineOf(record) != null ? join(record) : null;
@@ -53,7 +58,9 @@ final class KeyLines {
         return true;
     }
 
-    /** Ends the run of a record. Returns a record that is no longer blocked, or null. */
+    /**
+     * A worker has ended its attempt for this record. Returns the record of the same key that may run next, or null.
+     */
     @Nullable
     BufferedRecord release(BufferedRecord record) {
         Line line = lineOf(record);
@@ -74,7 +81,7 @@ final class KeyLines {
         return line.records.first().is(RecordState.BLOCKED) ? line.records.first() : null;
     }
 
-    /** {@return the next record of the key that has reached the front, or null} */
+    /** {@return the next record with the same key that already waits for this one, or null} */
     @Nullable
     BufferedRecord after(BufferedRecord record) {
         Line line = lineOf(record);

@@ -22,7 +22,10 @@ public final class MissingTopicException extends RuntimeException {
         this.lacksInput = false;
     }
 
-    /** The record is a retry or a replay, and its input topic was deleted too. */
+    /**
+     * For a record from a retry topic or the replay topic, if both its output topic and its original input topic are
+     * deleted.
+     */
     public MissingTopicException(MissingTopicException output, String inputTopic) {
         super(
                 "Neither the output topic " + output.topic + " nor the input topic " + inputTopic

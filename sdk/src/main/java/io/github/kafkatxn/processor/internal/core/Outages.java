@@ -14,8 +14,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows the records that wait for the end of an outage, and limits their wait. Other failures of such a record do not
- * end its wait, because an unavailable system also causes exceptions that the processor does not recognise.
+ * Knows the records that wait for an unavailable system, and stops the processor if one waits longer than
+ * {@code giveUpAfter}. If such a record fails with an ordinary exception in between, its clock keeps running. An
+ * unavailable system also causes exceptions that the processor does not recognise as an outage.
  */
 final class Outages {
     private static final long FIRST_RETRY = Duration.ofMillis(50).toNanos();
@@ -39,7 +40,10 @@ final class Outages {
     private final RandomGenerator random;
     private final Map<BufferedRecord, Wait> waits = new HashMap<>();
 
-    /** The pairs of a deleted input topic and a deleted output topic, with the time of their last dead letter. */
+    /**
+     * Each pair of a deleted input topic and a deleted output topic, with the time at which a retry last became a dead
+     * letter because of it. Further retries of the pair do not wait for the topic again.
+     */
     private final Map<List<String>, Long> deletedPairs = new HashMap<>();
 
     private long resumedAt = Times.AT_ONCE;
@@ -69,8 +73,9 @@ final class Outages {
     }
 
     /**
-     * {@return whether a record whose input and output topics are deleted has waited long enough} The next records of
-     * these topics do not wait again, because each of them would block the retries of all other topics.
+     * {@return whether a retry whose input and output topics are both deleted has waited long enough, and becomes a
+     * dead letter} The next retries of the same two topics do not wait again. They share their retry topic with the
+     * retries of other topics, and each one would block those for up to a minute.
      */
     boolean abandons(BufferedRecord record, MissingTopicException missing, Set<String> existingTopics, long now) {
         if (!missing.lacksInput) {
@@ -89,7 +94,8 @@ final class Outages {
 
     private boolean hasWaitedFor(
             MissingTopicException missing, BufferedRecord record, Wait wait, Set<String> existingTopics, long now) {
-        // A record that alternates between two missing topics must not wait forever.
+        // Start the clock again for another topic only if the earlier one exists now. Otherwise a record that
+        // alternates between two missing topics would wait forever.
         String earlier = wait.missingTopic;
         if (earlier == null || (!earlier.equals(missing.topic) && existingTopics.contains(earlier))) {
             wait.missingTopic = missing.topic;
@@ -106,7 +112,10 @@ final class Outages {
         return MissingTopicException.isTooLate(waited, giveUpAfter);
     }
 
-    /** Without jitter, parallel records would return together, and exceed a concurrency limit again. */
+    /**
+     * {@return the delay before the next attempt during an outage} It doubles each time, and is partly random.
+     * Otherwise records that have failed together would retry together, and overload the other system again.
+     */
     Duration nextDelay(BufferedRecord record) {
         Wait wait = Objects.requireNonNull(waits.get(record));
         long longest = wait.delay;
@@ -119,7 +128,10 @@ final class Outages {
         return record.hasFailed() && waits.remove(record) != null;
     }
 
-    /** An operator may have paused the lane because of the outage, so the limits begin again. */
+    /**
+     * The lane is resumed after a pause, so each record may wait the full {@code giveUpAfter} again. An operator may
+     * have paused it because of the outage, and that time must not stop the processor.
+     */
     void resumed(long now) {
         resumedAt = now;
     }

@@ -5,10 +5,16 @@ import java.util.List;
 
 /** What an operator must learn about the outputs of a failed transaction. */
 public sealed interface OutputFinding {
-    /** The dead letter or the move of a record is too large. It gets another {@link Packing}, or the next place. */
+    /**
+     * A dead letter, or a record for a retry topic, is too large for its topic. The lane tries another compression or
+     * fewer headers ({@link Packing}), or else the next topic for failed records.
+     */
     record TooLarge(BufferedRecord record, Fate.Failed fate, String topic) implements OutputFinding {}
 
-    /** The outputs of a batch are discarded, and its records run one by one. */
+    /**
+     * An output of a batch transform has failed. The lane discards the outputs of the batch, and transforms its records
+     * one by one, to find the cause.
+     */
     record SplitBatch(List<BufferedRecord> records, Throwable cause) implements OutputFinding {}
 
     /** The outputs of one record need more time than a transaction can get. */

@@ -25,16 +25,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the records whose outputs have made a transaction fail, and returns them to the workers. It is a part of
- * {@link CommitProtocol}. A broker refuses a whole record batch, so a failed output alone blames no record. The first
- * of these that names a record decides:
+ * {@link CommitProtocol}. A broker refuses a whole record batch, so a refused output may only have shared a batch with
+ * a bad one. The first of these checks that identifies a record decides:
  *
  * <ol>
  *   <li>An output has timed out, and its topic or partition no longer exists.
- *   <li>An output violates a limit of a topic that has refused one.
+ *   <li>A topic has refused outputs, and an output violates its settings, such as {@code max.message.bytes}.
  *   <li>All refused outputs belong to one record.
  * </ol>
  *
- * <p>If no record is certain, the {@link Pace} falls until the producers send each record alone.
+ * <p>If none does, the next transactions are small, and flush after each record, which shows the bad one. See
+ * {@link Pace}.
  */
 final class OutputInquiry {
     private enum Stage {
@@ -59,7 +60,10 @@ final class OutputInquiry {
     private boolean partlyDelivered;
     private Map<BufferedRecord, Throwable> culprits = Map.of();
 
-    /** Whether a broker has rejected an output, or its topic was deleted. The cluster itself works then. */
+    /**
+     * Whether a broker has rejected an output, or its topic was deleted. The cluster itself works then, so the lane
+     * sends the other records again without a back-off.
+     */
     boolean rejected;
 
     /**
@@ -87,7 +91,7 @@ final class OutputInquiry {
         };
     }
 
-    // Who is to blame
+    // Finding the records whose outputs have made the transaction fail
 
     private @Nullable CommitStep undelivered(Undelivered fact, long now) {
         sentAlone = fact.sentAlone();
@@ -105,7 +109,10 @@ final class OutputInquiry {
                 : move(Stage.COUNTING_PARTITIONS, new CountPartitions(firstTimeouts.keySet()));
     }
 
-    /** A topic may have been deleted since the transform, and may have been created again with fewer partitions. */
+    /**
+     * Checks whether outputs have timed out because their partition is gone. Their topic may have been deleted since
+     * the transform, and may have been created again with fewer partitions.
+     */
     private @Nullable CommitStep counted(Map<String, Integer> counts, long now) {
         Map<BufferedRecord, Throwable> found = new LinkedHashMap<>();
         firstTimeouts.forEach((topic, record) -> {
@@ -122,14 +129,18 @@ final class OutputInquiry {
         if (refused.isEmpty()) {
             return slowDown(now);
         }
-        // Otherwise each record with a forbidden output would abort another transaction. The rejection of a dead letter
-        // or a stored output stops the processor, so only the broker may decide about those.
+        // Check the records that are not sent yet too. Otherwise each one with a forbidden output would abort another
+        // transaction. Leave out failed records, and outputs that a database has stored: their rejection can stop the
+        // processor, so only a broker may reject them, and not this check.
         List<BufferedRecord> candidates = uncommitted();
         candidates.removeIf(record -> record.result.hasFailed() || record.queue.rules.usesDatabase());
         return move(Stage.CHECKING_LIMITS, new CheckLimits(refusingTopics, candidates));
     }
 
-    /** That is no fault of the record, because the next attempt can choose another partition. */
+    /**
+     * Finds the records with an output for a partition that the topic no longer has. They fail as in an outage, and use
+     * up no attempt, because the next attempt can choose another partition.
+     */
     private void findRemovedPartitions(String topic, int count, Map<BufferedRecord, Throwable> found) {
         for (BufferedRecord record : uncommitted()) {
             for (ProducerRecord<byte[], byte[]> output : record.result.outputs()) {
@@ -143,7 +154,7 @@ final class OutputInquiry {
         }
     }
 
-    /** {@return the records of the transaction, and those that would follow them} */
+    /** {@return the records of the transaction, and the transformed records that the next transaction would take} */
     private List<BufferedRecord> uncommitted() {
         List<BufferedRecord> records = new ArrayList<>(transaction.records);
         records.addAll(core.readyToSend());
@@ -154,7 +165,8 @@ final class OutputInquiry {
         if (!violations.isEmpty()) {
             return blame(violations);
         }
-        // A slow transaction must not hide a record that was sent alone.
+        // If all refused outputs belong to one record, that record is the cause. If the transaction was also too slow,
+        // that counts only for a record that the producer has sent and flushed alone.
         if (refused.size() == 1 && (slow == null || refused.containsKey(sentAlone))) {
             FailedOutput output = refused.values().iterator().next();
             return blame(Map.of(output.input(), output.cause()));
@@ -164,7 +176,11 @@ final class OutputInquiry {
         return null;
     }
 
-    /** If the outputs of one record arrive only in part, neither a smaller transaction nor more time is left to try. */
+    /**
+     * No output was refused. If the transaction was too slow, the next one gets fewer records, and perhaps more time.
+     * Neither helps if a record was sent alone, cannot get more time, and only some of its outputs have arrived. The
+     * lane then splits the batch of that record, or logs that the record has too many outputs.
+     */
     private @Nullable CommitStep slowDown(long now) {
         if (slow == null || core.slowDown(transaction, slow, now) || sentAlone == null || !partlyDelivered) {
             return null;
@@ -177,14 +193,17 @@ final class OutputInquiry {
         return move(Stage.REPORTING, new ReportOutputs(findings));
     }
 
-    // What becomes of them
+    // Handling those records: discard their outputs, or stop the processor
 
     private @Nullable CommitStep blame(Map<BufferedRecord, Throwable> found) {
         rejected = true;
         return reject(found);
     }
 
-    /** The stop comes first, so that no worker gets a record whose outputs cannot be replaced by others. */
+    /**
+     * Discards the outputs of these records. If one of them cannot get other outputs, for example because a database
+     * has committed its changes, the processor stops first. Otherwise a worker could take that record before the stop.
+     */
     private @Nullable CommitStep reject(Map<BufferedRecord, Throwable> found) {
         culprits = found;
         for (Map.Entry<BufferedRecord, Throwable> culprit : found.entrySet()) {
@@ -259,7 +278,9 @@ final class OutputInquiry {
         return step;
     }
 
-    /** {@return whether the next attempt has other outputs than this transaction had} */
+    /**
+     * {@return whether the outputs of some records were discarded, so that the next transaction differs from this one}
+     */
     boolean hasDiscardedOutputs() {
         return !culprits.isEmpty();
     }

@@ -3,8 +3,8 @@ package io.github.kafkatxn.processor.internal.core;
 /** Whether a lane still owns a partition. It never returns to an earlier state. */
 enum Ownership {
     OWNED,
-    /** The lane starts no more transforms, but still commits the finished ones. */
+    /** The partition is being revoked. The lane starts no more transforms, but still commits the finished ones. */
     LEAVING,
-    /** A transaction with records of the partition must not commit. */
+    /** Another member may own the partition now, so a transaction with its records must not commit. */
     LOST
 }

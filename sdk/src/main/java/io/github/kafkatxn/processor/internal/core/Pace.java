@@ -3,9 +3,10 @@ package io.github.kafkatxn.processor.internal.core;
 import java.time.Duration;
 
 /**
- * Decides how much a transaction attempts, and how much time it gets. Each {@link Symptom} lowers the pace, and quick
- * commits raise it again. In a share group, quick outputs raise it even if the input is refused. Both producers of a
- * lane have the same pace.
+ * Decides how many records a transaction may take, and how long its timeouts are. After a failure with a
+ * {@link Symptom}, transactions become small, and may get more time. Quick commits undo that. In a share group, outputs
+ * that arrive quickly let the transactions grow even if their acknowledgements or claims are refused. Both producers of
+ * a lane have the same pace.
  */
 public final class Pace {
     static final int RECORDS_AT_ONCE = 1_000;
@@ -16,22 +17,31 @@ public final class Pace {
     private static final long LONGEST_TIMEOUT = Duration.ofMinutes(1).toNanos();
     private static final long TIME_IN_PARTS = Duration.ofMinutes(5).toNanos();
 
-    /** With a shorter round trip, early offsets collide with the outputs at the coordinator, and that costs more. */
+    /**
+     * If commits take longer than this, the brokers count as distant, and a transaction sends its offsets while outputs
+     * are still in flight. With near brokers, that costs more than the round trip that it saves: both requests add
+     * partitions to the transaction at the same time, and the coordinator makes one of them retry.
+     */
     private static final long DISTANT = Duration.ofMillis(8).toNanos();
 
     private static final int COMMITS_TO_BE_DISTANT = 8;
 
     /**
-     * Why a transaction has failed, if no single record is known to be the cause. Each one includes the earlier ones.
+     * Why a transaction has failed, if no single record is known to be the cause. Each constant also has the remedies
+     * of those before it.
      */
     public enum Symptom {
-        /** Small transactions follow, which flush after each record. That shows which record is invalid or slow. */
+        /**
+         * The cause is not known. Small transactions follow, which flush after each record. That shows which record is
+         * invalid or slow.
+         */
         UNCLEAR,
         /** The brokers have not answered in time. The timeouts double. */
         SLOW,
         /**
-         * The producer had also split record batches, so an output may be too large. Before the timeouts double, the
-         * producers flush large and tiny outputs separately.
+         * The brokers have not answered in time, and the producer had split record batches. So an output may be too
+         * large, and share its batch with a tiny one, from which KafkaProducer cannot split it. The producers first
+         * flush large and tiny outputs separately. The timeouts double only if that does not help.
          */
         SLOW_AFTER_SPLIT
     }
@@ -42,7 +52,10 @@ public final class Pace {
     private int timeFactor = 1;
     private long largestTimeFactor;
 
-    /** Since the last symptom or, once the transactions are large again, since the last slow commit. */
+    /**
+     * How many commits had a quick flush since the last failure. After a few, the producers no longer flush after each
+     * record. After many, the timeouts return to normal, but a slow commit starts that longer count again.
+     */
     private long quickCommits = COMMITS_ONE_BY_ONE;
 
     private long inPartsUntil = Times.AT_ONCE;
@@ -61,7 +74,10 @@ public final class Pace {
         return LONGEST_TIMEOUT / settings.transactionTimeout().toNanos();
     }
 
-    /** {@return whether the next attempt has more time than this one had} */
+    /**
+     * Makes the next transactions small after a failure, and may double their timeouts. Returns whether the next
+     * attempt has more time than this one had.
+     */
     boolean failed(TransactionContents transaction, Symptom symptom, long now) {
         maxRecords = SMALL_TRANSACTION;
         quickCommits = 0;
@@ -96,7 +112,11 @@ public final class Pace {
         }
     }
 
-    /** Delivered outputs show how large a transaction may be. Only commits show that it needs less time. */
+    /**
+     * The outputs of a transaction have arrived, but its share records could not be committed. If they arrived quickly,
+     * the next transaction may be larger. The timeouts stay as they are: only commits show that shorter ones are
+     * enough.
+     */
     void inputRefused(TransactionContents transaction) {
         if (hasFlushedQuickly(transaction)) {
             growBeyond(transaction);
@@ -106,17 +126,23 @@ public final class Pace {
         }
     }
 
-    /** After a slow flush, a larger transaction could time out again. */
+    /**
+     * {@return whether the last flush took at most a fifth of the call timeout} After a slower one, a larger
+     * transaction could time out again.
+     */
     private boolean hasFlushedQuickly(TransactionContents transaction) {
         return transaction.flushNanos <= settings.callTimeout().toNanos() / 5 * transaction.timeFactor;
     }
 
-    /** With a larger step, the next transaction could time out again. */
+    /** Allows twice as many records as this transaction had. With faster growth, the next one could time out again. */
     private void growBeyond(TransactionContents transaction) {
         maxRecords = Math.min(largest, Math.max(maxRecords, 2 * transaction.records.size()));
     }
 
-    /** The timeouts do not grow this far again until the brokers have been quick for a while. */
+    /**
+     * The brokers have rejected the transaction timeout with this factor as too long. Halves the factor, which does not
+     * grow this far again until the brokers have been quick for a while.
+     */
     void timeRejected(int factor) {
         largestTimeFactor = Math.min(largestTimeFactor, factor / 2);
         timeFactor = Math.min(timeFactor, factor / 2);

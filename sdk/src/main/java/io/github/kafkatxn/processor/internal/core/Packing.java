@@ -5,11 +5,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a producer sends the outputs of a record. If a dead letter is too large, it gets the next packing, until its
- * topic accepts it. The order keeps as many headers as possible; only the last packings need a native library.
+ * The compression and the headers with which a producer sends the outputs of a record. If a dead letter is too large
+ * for its topic, the lane tries these constants in order, until the topic accepts it. The order keeps as many headers
+ * as possible, but zstd comes last, because it needs a native library.
  *
  * <p>Except with {@link #ORDINARY}, the record has a transaction of its own, whose producer has no size limit. Other
- * outputs must not be in it, because compression makes some of them larger.
+ * outputs must not be in it, because compression makes some of them larger, and their topics could reject them.
  */
 public enum Packing {
     /** As the application has configured the producers. */
@@ -26,7 +27,7 @@ public enum Packing {
     /** Which of the headers that the processor has added stay in the dead letter. */
     public enum Headers {
         ALL,
-        /** Without the exception and its message. */
+        /** The headers that say where the record came from, but not the exception and its message. */
         ORIGIN,
         NONE
     }
@@ -42,8 +43,10 @@ public enum Packing {
     }
 
     /**
-     * {@return the packing to try after this one, or null} A move to a retry topic needs all its headers. It has a next
-     * place, so it does without the native library.
+     * {@return the compression and headers to try if the record is too large with these; null if none are left} A dead
+     * letter tries all constants. A record for a retry topic tries only {@link #GZIP} and {@link #PLAIN}: its next
+     * attempt needs all its headers. It does not try zstd, which needs a native library, because it can still go to the
+     * next retry topic or become a dead letter.
      */
     public @Nullable Packing next(Fate fate) {
         return Stream.of(values())

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 public final class PartitionQueue {
     private static final long SLOW = Duration.ofSeconds(1).toNanos();
 
-    /** A position after transaction markers waits this long for a record, with which it is committed for free. */
+    /**
+     * If a poll has passed only transaction markers, the new position needs a commit too. The lane waits this long
+     * before it begins a transaction just for that, because the commit of a new record would include it.
+     */
     private static final long POSITION_DELAY = Duration.ofMillis(100).toNanos();
 
     public final TopicPartition partition;
@@ -32,20 +35,26 @@ public final class PartitionQueue {
     /** The offset of this partition in the open transaction of each producer, or -1. */
     final long[] offsetsInCommit = {-1, -1};
 
-    /** The records before this number were in a transaction that has timed out after a split of record batches. */
+    /**
+     * The records with a lower {@code number} were in a transaction that timed out after the producer had split record
+     * batches. One of them probably has an output that is too large for its topic.
+     */
     long suspectsBefore;
 
     /** The position of the consumer while no poll has returned anything for this partition, or -1. */
     long idlePosition = -1;
 
-    /** When the oldest record became the oldest. */
+    /**
+     * Since when the oldest uncommitted record has been the oldest: its poll, or the commit of the record before it.
+     */
     long oldestSince;
 
     String failureOfOldest = "";
 
     /**
-     * No further transaction may take its records. In a share group, the record has a claim that may be committed. In a
-     * consumer group, the brokers refuse the offsets.
+     * Whether no further transaction may take the records of this queue. In a share group with a ledger, an earlier
+     * transaction has the record, and may be committed. In a consumer group, the brokers deny access to the topic, so
+     * they would refuse its offsets.
      */
     boolean withheld;
 
@@ -68,7 +77,10 @@ public final class PartitionQueue {
 
     private long committed = -1;
 
-    /** The highest offset that the group may have had before the last reset of the position, or -1. */
+    /**
+     * The highest offset that the group may have had before the last reset of the position, or -1. If the group reports
+     * an offset up to this one, that does not prove that a new transaction has committed it.
+     */
     long highestBeforeReset = -1;
 
     private long inputBytes;
@@ -118,7 +130,10 @@ public final class PartitionQueue {
         polledAt = now;
     }
 
-    /** Moves transformed records to a transaction, in order. Exceeds the limits rather than divide a batch. */
+    /**
+     * Moves transformed records to a transaction, in order. The records of one call of a batch transform must commit
+     * together, so this exceeds the limits rather than divide them.
+     */
     void send(List<BufferedRecord> target, int limit, TransactionContents transaction) {
         boolean mayEnd = true;
         while (unsent != null
@@ -136,7 +151,7 @@ public final class PartitionQueue {
         }
     }
 
-    /** {@return the packing of the next record to send; null if none is ready} */
+    /** {@return the compression and headers that the next record to send needs; null if no record is ready} */
     @Nullable
     Packing nextPacking() {
         return unsent != null && unsent.is(RecordState.TRANSFORMED) && !withheld ? unsent.packing : null;
@@ -165,7 +180,10 @@ public final class PartitionQueue {
                 : new OffsetAndMetadata(record.input.offset() + 1, record.input.leaderEpoch(), "");
     }
 
-    /** {@return whether the group may have had this offset already, because the position was reset} */
+    /**
+     * {@return whether the group may have this offset even without the next commit} That happens after a reset of the
+     * position. Such an offset alone could not show whether that commit has succeeded.
+     */
     boolean mayBeCommitted(OffsetAndMetadata offset) {
         long value = offset.offset();
         return start != null
@@ -207,7 +225,8 @@ public final class PartitionQueue {
         if (first == null) {
             return position != null && (start != null || position.offset() != committed) ? position : start;
         }
-        // After a reset, records before the new start may still wait for their transform.
+        // After a reset, records from before the new start may still wait for their transform. The offset must not pass
+        // them, or a restart would skip them.
         return start == null || first != unsent
                 ? null
                 : new OffsetAndMetadata(Math.min(start.offset(), first.input.offset()));
@@ -221,7 +240,10 @@ public final class PartitionQueue {
         return offsetWithoutRecord() == null ? Times.NEVER : start != null ? Times.AT_ONCE : polledAt + POSITION_DELAY;
     }
 
-    /** {@return whether the lane would waste work, or have no offset, if it gave up the partition now} */
+    /**
+     * {@return whether the lane should commit before it gives up the partition} Otherwise finished transforms would be
+     * repeated, or the group would have no start offset.
+     */
     boolean mustCommit() {
         if (state.denial != null) {
             return first != unsent;
@@ -229,12 +251,18 @@ public final class PartitionQueue {
         return start != null || (first != null && (first != unsent || first.is(RecordState.TRANSFORMED)));
     }
 
-    /** {@return whether a rebalance or a transform waits for the next commit} */
+    /**
+     * {@return whether the next commit must not wait for its interval} A rebalance waits for the commit of a revoked
+     * partition, and a database transform waits until the group has a start offset.
+     */
     boolean isUrgent() {
         return (ownership == Ownership.LEAVING || (start != null && rules.usesDatabase())) && mustCommit();
     }
 
-    /** A repeated offset is older than a reset that has begun during its commit. */
+    /**
+     * The group has this offset now. If it was only {@code repeated}, so that it does not expire, a reset of the
+     * position may have begun during its commit. The new start then still needs a commit of its own.
+     */
     void offsetCommitted(OffsetAndMetadata offset, boolean repeated) {
         committed = offset.offset();
         if (!repeated) {
@@ -251,7 +279,8 @@ public final class PartitionQueue {
         first = record.next;
         oldestSince = now;
         failureOfOldest = "";
-        // A committed record may be in the old generation of the heap, where it would keep all later records alive.
+        // Unlink the record. It may be in the old generation of the heap, which is seldom collected, and its link would
+        // keep all later records alive until then.
         record.next = null;
         if (first == null) {
             last = null;
@@ -294,7 +323,10 @@ public final class PartitionQueue {
         return position == null ? 0 : Math.max(0, end - position.offset());
     }
 
-    /** {@return the records that no transaction has, read or not} None count if the partition is held or stuck. */
+    /**
+     * {@return how many records can soon join a transaction: the unsent ones in memory, and the lag} It is 0 if the
+     * partition seems stuck: for a second, no poll has advanced it, or its oldest record has not been committed.
+     */
     long comingRecords(long now) {
         boolean advances = now - polledAt <= SLOW && (first == null || now - oldestSince <= SLOW);
         return advances ? unread() + (unsent == null ? 0 : sizeFrom(unsent)) : 0;

@@ -3,14 +3,15 @@ package io.github.kafkatxn.processor.internal.core;
 import io.github.kafkatxn.processor.TransformOrder;
 
 /**
- * Describes a kind of transform and of group in the terms of the core.
+ * How the records of a partition are scheduled. It depends on the kind of the transform and of the group.
  *
  * @param order which records wait for each other
  * @param recordsAtOnce how many consecutive records a worker receives at most
  * @param usesDatabase whether a database stores each result before a producer sends it. The transform then waits until
  *     the group has an offset, so that the commit of a start offset is urgent
- * @param reservesMemory whether the partition has its own share of the memory. It needs one if outputs can wait behind
- *     an unfinished record
+ * @param reservesMemory whether the partition has its own share of the memory for outputs. In a consumer group, outputs
+ *     can wait behind an unfinished record. Without shares, one such partition could fill the memory, and block the
+ *     others
  */
 public record PartitionRules(TransformOrder order, int recordsAtOnce, boolean usesDatabase, boolean reservesMemory) {
     private static final int BATCH = 250;
@@ -30,12 +31,18 @@ public record PartitionRules(TransformOrder order, int recordsAtOnce, boolean us
         return recordsAtOnce > 1 && !usesDatabase;
     }
 
-    /** {@return these rules for a retry topic, whose records can have different transforms and times} */
+    /**
+     * {@return these rules without batches, for a retry topic} Its records can come from different topics, so each one
+     * can have another transform, and another time at which it is due.
+     */
     public PartitionRules oneByOne() {
         return new PartitionRules(order, 1, usesDatabase, reservesMemory);
     }
 
-    /** A batch has many keys, so only the order of the partition keeps the order of each key. */
+    /**
+     * The rules for a batch transform. A batch has many keys, so two parallel batches could share one. To keep the
+     * order of each key, the batches of a partition therefore run one after the other.
+     */
     public static PartitionRules ofBatches(TransformOrder order) {
         return new PartitionRules(order == TransformOrder.KEY ? TransformOrder.PARTITION : order, BATCH, false, true);
     }

@@ -8,8 +8,8 @@ public enum Phase {
     FINISHING,
     /** No transform starts. The producers commit the finished ones without delay. */
     STOPPING,
-    /** No further transaction reaches its commit. The commit threads end. */
+    /** No further transaction may begin its commit. The commit threads end. */
     NO_COMMITS,
-    /** The workers end too. */
+    /** The lane has stopped. After the commit threads, the worker threads end too. */
     CLOSED
 }

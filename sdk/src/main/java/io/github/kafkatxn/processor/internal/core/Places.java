@@ -5,11 +5,15 @@ import io.github.kafkatxn.processor.internal.core.failure.Verdict;
 import java.util.List;
 
 /**
- * The way of a record that gets no further attempt now: the retry topics in their order, and then the dead-letter
- * topic. It has no state, so any thread can ask.
+ * Decides where a record goes that has used its attempts: to the retry topics in their order, and then to the
+ * dead-letter topic. It has no state, so any thread can ask.
  */
 public record Places(List<String> retryTopics) {
-    /** {@return the next place of a record} It is after the topic of the record, and after one that was too small. */
+    /**
+     * {@return the next retry topic of a record, or its dead letter} That is the topic after the one from which it was
+     * read, or after the one for which it was too large. An unreadable or rejected record becomes a dead letter at
+     * once.
+     */
     public Fate.Failed next(BufferedRecord record, History history, Verdict.GiveUp verdict) {
         Fate.Retry tooLarge = history.tooLargeMove();
         int next = retryTopics.indexOf(tooLarge == null ? record.queue.partition.topic() : tooLarge.topic()) + 1;

@@ -5,18 +5,24 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The core as the two producers see it, 0 and 1. A {@link CommitProtocol} ends each transaction, and only it calls the
- * methods that are not public.
+ * What the two producers of a lane, 0 and 1, ask its state and report to it. They take turns: the one that <i>has the
+ * turn</i> gets the new outputs, while the other one commits. A {@link CommitProtocol} ends each transaction, and only
+ * it calls the methods that are not public.
  */
 public final class ProducerView extends CoreView {
-    /** More than a share group acquires, and more than arrive during one commit at moderate rates. */
+    /**
+     * With this many buffered records, the lane has a backlog, and its producers wait for full record batches. The
+     * number is more than a member of a share group acquires, and more than arrive during one commit at moderate rates.
+     */
     private static final int BACKLOG_RECORDS = 3_000;
 
     ProducerView(LaneCore core) {
         super(core);
     }
 
-    /** {@return whether an idle producer now has the turn, and must {@link #begin} a transaction} */
+    /**
+     * {@return whether this idle producer gets the next outputs or offsets, and must {@link #begin} a transaction now}
+     */
     public boolean takeTurn(int producer, long now) {
         boolean due = turnAt(producer) <= now;
         if (due) {
@@ -25,17 +31,25 @@ public final class ProducerView extends CoreView {
         return due;
     }
 
-    /** {@return when an idle producer must call {@link #takeTurn}, unless there are {@code changes} before} */
+    /**
+     * {@return when an idle producer must call {@link #takeTurn}} Ask again after each of the {@link LaneCore#changes}.
+     */
     public long turnAt(int producer) {
         return core.commits() ? core.turns.turnAt(producer) : Times.NEVER;
     }
 
-    /** {@return how a producer must send the transaction for which it has taken the turn} */
+    /**
+     * {@return the compression and the headers for the transaction that this producer is about to begin} They differ
+     * from the configured ones only for a failed record that was too large.
+     */
     public Packing packing(int producer) {
         return core.turns.packing(producer);
     }
 
-    /** Begins the transaction of a producer that was created with this {@link #timeFactor} and its {@link #packing}. */
+    /**
+     * Begins a transaction. The producer must have been created with the timeouts of this {@link #timeFactor}, and with
+     * the compression of its {@link #packing}.
+     */
     public TransactionContents begin(int producer, int timeFactor, long now) {
         TransactionContents transaction = core.pace.begin(producer, timeFactor, core.turns.packing(producer), now);
         transaction.maxBytes = core.quota.step();
@@ -58,12 +72,18 @@ public final class ProducerView extends CoreView {
         core.turns.acknowledged(transaction, throttle, now);
     }
 
-    /** A request with the offsets has had no response. It must not overwrite those of the next transaction. */
+    /**
+     * A request with the offsets has had no response, so it may still arrive. The next transaction must then wait with
+     * its own offsets, or that request could overwrite them.
+     */
     public void offsetsUnanswered(TransactionContents transaction) {
         transaction.offsetsMayArriveLate = true;
     }
 
-    /** Discards the outputs of a record of this transaction, or of {@link #readyToSend}. The transaction must abort. */
+    /**
+     * A topic has rejected an output of this record, or would. Discards its outputs, and gives it back to the workers.
+     * The record is in this transaction, or is {@link #readyToSend}. The transaction must abort.
+     */
     void rejected(TransactionContents transaction, BufferedRecord record, Throwable reason) {
         core.turns.mustAbort(transaction.producer);
         core.transforms.rejected(transaction, record, reason);
@@ -71,8 +91,9 @@ public final class ProducerView extends CoreView {
     }
 
     /**
-     * The dead letter or the move of a record is too large, so its transaction must abort. The record gets the next
-     * {@link Packing}. A move that has had them all gets the next place.
+     * A dead letter, or a record for a retry topic, is too large, so its transaction must abort. The next attempt uses
+     * the next {@link Packing}: another compression, or fewer headers. If none is left for a retry topic, the record
+     * goes to the next retry topic, or becomes a dead letter.
      */
     void tooLarge(TransactionContents transaction, BufferedRecord record) {
         core.turns.mustAbort(transaction.producer);
@@ -85,17 +106,23 @@ public final class ProducerView extends CoreView {
         }
     }
 
-    /** {@return the records that the producer with the turn would send next} */
+    /** {@return the transformed records that no transaction has yet, and that the next one could take} */
     List<BufferedRecord> readyToSend() {
         return core.partitions.stream().flatMap(PartitionQueue::readyToSend).toList();
     }
 
-    /** Lowers the {@link Pace}. Returns whether the next attempt has more time than this transaction had. */
+    /**
+     * Makes the next transactions smaller after a failure, and may lengthen their timeouts. Returns whether the next
+     * attempt has more time than this transaction had.
+     */
     boolean slowDown(TransactionContents transaction, Pace.Symptom symptom, long now) {
         return core.pace.failed(transaction, symptom, now);
     }
 
-    /** The brokers have acknowledged all outputs, but the input cannot commit. May raise the {@link Pace}. */
+    /**
+     * The brokers have acknowledged all outputs, but the records of the share group cannot be committed, for example
+     * because their locks have expired. If the outputs were quick, the next transaction may still be larger.
+     */
     void inputRefused(TransactionContents transaction) {
         core.pace.inputRefused(transaction);
     }
@@ -105,46 +132,66 @@ public final class ProducerView extends CoreView {
         return core.pace.timeFactor();
     }
 
-    /** With this factor above 1, the transaction timeout exceeds the maximum of the brokers. */
+    /**
+     * The lane has multiplied its transaction timeout by this factor, and the brokers have rejected the result as above
+     * their {@code transaction.max.timeout.ms}. The next producer gets half of it.
+     */
     public void timeRejected(int factor) {
         core.pace.timeRejected(factor);
     }
 
-    /** {@return whether a producer whose transaction has failed must wait before it calls {@code notCommitted}} */
+    /**
+     * {@return whether the other producer is still ending the previous transaction} A producer whose own transaction
+     * has failed must wait for that before it gives its records back, so that they are sent again in order.
+     */
     public boolean waitsForPrevious(int producer) {
         return core.commits() && core.turns.waitsForPrevious(producer);
     }
 
-    /** {@return whether a producer that has sent its offsets early must wait before it calls {@code handOver}} */
+    /**
+     * {@return whether a producer that has sent its offsets early must wait, because the previous transaction has not
+     * ended} Transactions commit in order.
+     */
     boolean waitsToHandOver(int producer) {
         return core.commits() && core.turns.waitsToHandOver(producer);
     }
 
-    /** The outputs of the transaction that has the turn have reached this many partitions. */
+    /**
+     * The outputs of the latest transaction have reached this many partitions. More partitions lengthen the commit
+     * interval, because each one needs a marker.
+     */
     void touched(int partitions) {
         core.interval.touched(partitions);
     }
 
-    /** A transaction has its outputs and its offsets. */
+    /**
+     * A transaction has its outputs and its offsets, and its commit begins. A poll that has waited for this can start.
+     */
     void commitBegins() {
         core.trickle.commitBegins();
         core.changes++;
     }
 
-    /** A commit has taken this long, on a connection that could send offsets beside outputs. */
+    /**
+     * A commit has taken this long, which shows how distant the brokers are. Only a producer that can send offsets
+     * while outputs are in flight reports it, because the time decides whether to do that.
+     */
     void roundTrip(long nanos) {
         core.pace.roundTrip(nanos);
     }
 
-    /** A commit has failed. The next transaction must not block the question about it. */
+    /**
+     * A commit has failed, so the lane may have to fetch the committed offsets to learn its outcome. The next
+     * transaction must have no pending offsets meanwhile, because they would block that fetch.
+     */
     void inDoubt(TransactionContents transaction) {
         core.turns.inDoubt(transaction.producer);
         core.changes++;
     }
 
     /**
-     * The brokers have acknowledged all outputs. Fixes the offsets unless they were sent early, and gives the turn to
-     * the other producer.
+     * The brokers have acknowledged all outputs. Determines the offsets to commit, unless they were sent early, and
+     * lets the other producer send the next outputs.
      *
      * @return false if the transaction must be aborted
      */

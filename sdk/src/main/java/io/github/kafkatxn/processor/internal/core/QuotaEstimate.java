@@ -3,13 +3,13 @@ package io.github.kafkatxn.processor.internal.core;
 import java.time.Duration;
 
 /**
- * Decides how many bytes a producer may send before it must see whether a broker throttles it. So a transaction ends in
- * time if the brokers enforce a quota.
+ * Decides how many bytes a producer may send before it must flush, and see whether a broker throttles it. This amount
+ * is a <i>step</i>. Without steps, a quota could delay a large transaction beyond its timeout.
  *
  * <p>A broker accepts a burst of about ten seconds' worth of a quota, and then delays all requests. So a step is only a
  * part of the bytes that the brokers have accepted within ten seconds. A transaction takes as many steps as it needs,
- * with a flush between them, until a broker throttles. From then on, it has only one step. The step of a lane that is
- * never throttled only grows, so soon no transaction needs a second one.
+ * until a broker throttles. From then on, it has only one step. The step of a lane that is never throttled only grows,
+ * so soon no transaction needs a second one.
  */
 final class QuotaEstimate {
     private static final long FIRST_BYTES = 128 << 10;
@@ -17,16 +17,28 @@ final class QuotaEstimate {
     private static final long WINDOW = Duration.ofSeconds(10).toNanos();
     private static final int STEPS_IN_WINDOW = 4;
 
-    /** The delays of all transactions above the quota add up, until their bytes leave the window. */
+    /**
+     * While a broker throttles, a transaction sends the recent bytes divided by this number. It must be that small,
+     * because the delays for all transactions above the quota add up, until their bytes leave the broker's window.
+     */
     private static final int THROTTLED_STEPS_IN_WINDOW = 32;
 
-    /** A request quota delays a request by at most one second. Smaller transactions would only need more requests. */
+    /**
+     * A delay up to this one may come from a quota on request time, and not on bytes. The transactions then grow again,
+     * because smaller ones would only need more requests.
+     */
     private static final Duration SHORT_THROTTLE = Duration.ofSeconds(1);
 
-    /** Each further request of a transaction would be delayed too. */
+    /**
+     * Under a quota on request time, a transaction grows to at most this many bytes, which fill one produce request.
+     * The broker would delay each further request too.
+     */
     private static final long FULL_REQUEST = 1 << 20;
 
-    /** The acknowledged bytes, whose weight decays with {@link #WINDOW}, and the time of that sum. */
+    /**
+     * About how many bytes the brokers have acknowledged in the last {@link #WINDOW}. Older bytes fade out
+     * exponentially. The next field says when the sum was last updated.
+     */
     private double recentBytes;
 
     private long recentBytesAt;
@@ -34,7 +46,7 @@ final class QuotaEstimate {
     private long step = FIRST_BYTES;
 
     /**
-     * The brokers have acknowledged a step.
+     * The brokers have acknowledged these bytes. Adapts how many the producer may send before its next flush.
      *
      * @param throttle the longest recent delay of the producer because of a quota
      */
@@ -48,7 +60,8 @@ final class QuotaEstimate {
             step = grows ? Math.max(small, Math.min(FULL_REQUEST, 2 * step)) : small;
             throttledUntil = now + WINDOW;
         } else if (!isThrottled(now)) {
-            // Slow commits do not fill the window, but their steps must grow too.
+            // Without throttling, allow a quarter of the recent bytes, or a quarter more than this flush had. The
+            // second rule is for slow commits: they send few bytes in ten seconds, so the amount would never grow.
             step = Math.max(step, Math.max(bytes + bytes / STEPS_IN_WINDOW, (long) recentBytes / STEPS_IN_WINDOW));
         }
     }

@@ -5,10 +5,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Whether the lane may read one partition of a consumer group. It fetches only in the stage {@code READING}, and only
- * without a {@link Hold}.
+ * without a {@link Hold}, such as a pause of the topic.
  *
  * <pre>
- * AWAITING_ID   ends only with the queue, because the offsets of a queue belong to one topic id
+ * AWAITING_ID   never ends: when the topic id is known, the partition gets a new queue with a new state
  * READING   -&gt;  SEARCHING, REWINDING
  * SEARCHING -&gt;  READING
  * REWINDING -&gt;  READING
@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadState {
     enum Stage {
-        /** No broker has described the topic. */
+        /** No broker has described the topic, so the lane does not know its topic id. */
         AWAITING_ID,
         /** The group has no valid offset, and the lane asks where to begin. */
         SEARCHING,
-        /** The position of the consumer is valid, so the records of a poll count. */
+        /** The position of the consumer is valid, so the lane keeps the records that a poll returns. */
         READING,
-        /** The consumer must return to a record that the lane has discarded. */
+        /** The consumer must seek back to a record that the lane has polled, but not kept. */
         REWINDING
     }
 
@@ -37,26 +37,37 @@ final class ReadState {
     /** Whether no broker has confirmed the topic id at the last check. */
     boolean idInDoubt;
 
-    /** The brokers refuse the topic. They also refuse its offsets, so nothing of it starts or commits. */
+    /**
+     * Set while the brokers deny access to the topic. They would refuse its offsets too, so none of its transforms
+     * starts, and none of its records commits.
+     */
     @Nullable
     Hold denial;
 
-    /** No transform of the topic starts, but finished ones commit. */
+    /** Set while the topic is paused. None of its transforms starts, but finished ones commit. */
     @Nullable
     Hold pause;
 
-    /** The record at the position must not reach the core. The records before it continue. */
+    /**
+     * Set while the partition waits at a record that the lane must not process, such as the group's own dead letter in
+     * an input topic. The records before it continue.
+     */
     @Nullable
     Hold atRecord;
 
-    /** The offset of a record that has held the partition, and that an operator wants as a dead letter; or -1. */
+    /**
+     * The offset of the record at which the partition has waited, if an operator has asked to make it a dead letter; or
+     * -1.
+     */
     long releasedOffset = -1;
 
-    /** That record, once the lane has read it again. */
+    /**
+     * The record that an operator wants as a dead letter, once the lane has read it again from {@link #releasedOffset}.
+     */
     @Nullable
     BufferedRecord released;
 
-    /** When a denial or a pause has last ended. */
+    /** When the topic was last resumed, or access to it was last allowed again. */
     long resumedAt = Times.AT_ONCE;
 
     ReadState(boolean hasTopicId) {
@@ -67,7 +78,10 @@ final class ReadState {
         return stage == expected;
     }
 
-    /** The record of a hold may no longer exist. */
+    /**
+     * Begins the search for a new start offset. If the partition has waited at a record, that wait ends, because the
+     * log may no longer have the record.
+     */
     void search() {
         move(Stage.READING, Stage.SEARCHING);
         atRecord = null;
@@ -96,7 +110,9 @@ final class ReadState {
         rewindTo = null;
     }
 
-    /** {@return the hold that an operator must end first, or null} */
+    /**
+     * {@return why the lane does not fetch, or null} Of several reasons, it is the one that an operator must end first.
+     */
     @Nullable
     Hold hold() {
         return denial != null ? denial : pause != null ? pause : atRecord;

@@ -21,7 +21,9 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 public final class Reading {
     private final LaneCore core;
 
-    /** A pause also applies to the partitions that the lane receives later. */
+    /**
+     * The paused topics. The lane keeps their names, because a pause also applies to partitions that it receives later.
+     */
     private final Map<String, Hold> pausedTopics = new HashMap<>();
 
     Reading(LaneCore core) {
@@ -38,8 +40,9 @@ public final class Reading {
     }
 
     /**
-     * {@return the partitions whose polled records do not count} A seek follows for each of them. A hold alone is no
-     * reason: it can begin during a poll, and the consumer would not return those records again.
+     * {@return the partitions whose polled records the lane must drop, because the consumer has no valid position} A
+     * seek follows for each of them, so no record is lost. A paused or denied partition is not among them. Its pause
+     * can begin during a poll, and no seek follows, so the consumer would never return dropped records again.
      */
     public Set<PartitionQueue> withoutPosition() {
         return where(state -> !state.is(Stage.READING)).collect(Collectors.toSet());
@@ -74,7 +77,7 @@ public final class Reading {
         queue.state.search();
     }
 
-    /** Begins the admission of a poll that has just returned. */
+    /** Begins to decide which records the lane keeps from a poll that has just returned. */
     public Admission admission(long now) {
         Map<PartitionQueue, Long> released = where(state -> state.releasedOffset >= 0)
                 .collect(Collectors.toMap(queue -> queue, queue -> queue.state.releasedOffset));
@@ -97,12 +100,15 @@ public final class Reading {
         queue.state.rewound();
     }
 
-    /** The lane may read the record again at which it has held the partition. */
+    /** Ends the wait of a partition that has stopped at a record. The consumer fetches that record again. */
     public void release(PartitionQueue queue) {
         queue.state.atRecord = null;
     }
 
-    /** {@return whether a misplaced record with this offset holds the partition} It then becomes a dead letter. */
+    /**
+     * An operator asks to make a dead letter of the record at this offset. Returns whether the partition waits there,
+     * at a record that is no input, such as the group's own retry. The lane then reads it again, and writes the letter.
+     */
     boolean releaseAsDeadLetter(PartitionQueue queue, long offset) {
         ReadState state = queue.state;
         Hold hold = state.atRecord;
@@ -119,7 +125,10 @@ public final class Reading {
         return true;
     }
 
-    /** A released record is the first one of its poll, because the partition was rewound to it. */
+    /**
+     * If an operator has asked for the dead letter of the record at which the partition waited, marks it for that. Only
+     * the first record of a poll can be that record, because the consumer has sought back to it.
+     */
     void polled(BufferedRecord first) {
         ReadState state = first.queue.state;
         if (first.origin != null && first.input.offset() == state.releasedOffset) {
@@ -147,7 +156,7 @@ public final class Reading {
         return topicsWhere(state -> state.denial != null);
     }
 
-    /** The lane tries these topics again. Their records and outputs are still in memory. */
+    /** The brokers allow these topics again, so the lane continues. Their records and outputs are still in memory. */
     public void allow(Collection<String> topics, long now) {
         ofTopics(topics).filter(queue -> queue.state.denial != null).forEach(queue -> {
             queue.state.denial = null;
@@ -177,7 +186,10 @@ public final class Reading {
         core.scheduler.schedule(queue);
     }
 
-    /** {@return the number of held partitions for each reason that has any} */
+    /**
+     * {@return how many partitions the lane does not fetch for each reason, such as a pause} A reason without
+     * partitions is left out.
+     */
     public Map<WaitReason, Integer> heldPartitions() {
         Map<WaitReason, Integer> counts = new EnumMap<>(WaitReason.class);
         for (PartitionQueue queue : core.partitions) {

@@ -6,13 +6,13 @@ enum RecordState implements State<RecordState> {
     WAITING,
     /** Waits for another record with the same key. */
     BLOCKED,
-    /** Belongs to a worker. */
+    /** A worker is transforming it. */
     RUNNING,
     /** Has failed, and waits for the time of its next attempt. */
     DELAYED,
-    /** Has its outputs. */
+    /** Has its outputs or its dead letter, and waits for a transaction. */
     TRANSFORMED,
-    /** Belongs to a transaction. */
+    /** An open transaction has its outputs. */
     SENT,
     /** Is committed. */
     DONE;

@@ -7,9 +7,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a few untried records for the {@link DeadLetterGuard}. The records of a failing key wait for each other, while
- * those of other keys run ahead. At the end of a backlog, only the bad ones would be left, and no success could show
- * that the system works.
+ * Holds back a few records that have not run yet, so that the {@link DeadLetterGuard} can later see a success. The
+ * guard gives up only a limited number of records in a row, and then waits until one succeeds. But the records of a
+ * failing key wait for each other, while those of other keys run ahead. At the end of a backlog, only bad records would
+ * be left, and none could succeed.
  *
  * <p>So the last records of a partition wait until the guard needs a success. This delays no commit, because their
  * outputs would wait for the earlier records of the failing key anyway.
@@ -25,7 +26,10 @@ final class ReservedRecords {
         this.guard = guard;
     }
 
-    /** {@return whether this untried record must wait, and the later ones of its partition too} */
+    /**
+     * {@return whether this record, which has not run yet, must wait until the guard needs a success} The later records
+     * of its partition then wait too.
+     */
     boolean keeps(BufferedRecord record) {
         long limit = guard.limit();
         long needed = (record.queue.backlog.behindFailures() + limit - 1) / limit;
@@ -46,7 +50,10 @@ final class ReservedRecords {
                 .sum();
     }
 
-    /** A task has ended. Returns the partitions that must ask again. */
+    /**
+     * A transform has ended, so the guard may need a success now. Returns the partitions whose last records were held
+     * back, so that the scheduler tries them again.
+     */
     List<PartitionQueue> reconsider() {
         if (keeping.isEmpty()) {
             return List.of();

@@ -14,11 +14,16 @@ public record Result(List<ProducerRecord<byte[], byte[]>> outputs, int bytes, Fa
     static final Result NONE = new Result(List.of(), 0, Fate.PROCESSED);
 
     public boolean hasFailed() {
-        // Each record asks several times, and the JVM is slow to find that an object lacks an interface.
+        // Test for the class Processed, not for the interface Failed. This runs several times for each record, and the
+        // JVM is slow to find that an object does not implement an interface.
         return !(fate instanceof Fate.Processed);
     }
 
-    /** Replaces the last output. With a database, the outputs of records that compaction has deleted can precede it. */
+    /**
+     * Replaces the last output, which was too large for its retry topic, by the outputs of {@code next}. Earlier
+     * outputs stay. They exist only with a database, and belong to records that it has applied, but that compaction has
+     * deleted from the input since.
+     */
     Result endingWith(Result next) {
         if (outputs.size() <= 1) {
             return next;

@@ -6,9 +6,9 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Lengthens the delay before the third and later attempts of a record while no other record succeeds, because another
- * system may have failed for a moment. If the record still becomes a dead letter, the next failed records do not wait
- * longer.
+ * Lengthens the delay before the third and later attempts of a record while no other record succeeds. Another system
+ * may be down for a moment, and quick attempts would then make a good record a dead letter. If the record becomes one
+ * anyway, the longer wait has not helped. So the next failed records get the normal delays, until a record succeeds.
  */
 final class RetryDelays {
     private static final Duration LONG_WAIT = Duration.ofMillis(300);
@@ -16,7 +16,10 @@ final class RetryDelays {
     private boolean waitsLong = true;
     private boolean longWaitDidNotHelp;
 
-    /** The last delay was exact, so a dead letter after it does not show that a long wait is useless. */
+    /**
+     * Whether the last delay could not be lengthened, for example because the application has chosen it. A dead letter
+     * after such a delay does not show that a longer wait is useless.
+     */
     private boolean exact;
 
     Duration after(int failedAttempts, Verdict.TryAgain again) {

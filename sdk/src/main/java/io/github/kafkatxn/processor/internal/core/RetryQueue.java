@@ -7,12 +7,15 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Contains the failed records of a lane until their next attempt. A retry that is due precedes other records, but slow
- * retries must not take all the time of the workers. So other records come first for a while after an attempt during an
- * outage, and after each late attempt of a record.
+ * Contains the failed records of a lane until their next attempt. A retry that is due normally runs before other
+ * records, but slow retries must not take all the time of the workers. So other records come first for a while after an
+ * attempt that has met an outage, and after each attempt of a record that has failed five times or more.
  */
 final class RetryQueue {
-    /** The attempts after this number of failures are late attempts. They need a high {@code maxAttempts}. */
+    /**
+     * After this many failures, the attempts of a record are <i>late</i>, and get only half of the workers' time while
+     * other records wait. This happens only with a high {@code maxAttempts}.
+     */
     private static final int FAILURES_BEFORE_LATE_ATTEMPTS = 5;
 
     private record Delayed(BufferedRecord record, long dueAt) {}
@@ -20,7 +23,7 @@ final class RetryQueue {
     private static final class Line {
         final PriorityQueue<Delayed> records = new PriorityQueue<>(Comparator.comparingLong(Delayed::dueAt));
 
-        /** Before this time, other records precede these. */
+        /** Before this time, these retries run only if no other record is ready. */
         long urgentFrom = Times.AT_ONCE;
 
         long dueAt() {
@@ -35,14 +38,17 @@ final class RetryQueue {
     private final int workers;
     private final Line early = new Line();
 
-    /** Separate, so that slow late attempts do not delay the first retries of other records. */
+    /**
+     * The records that have failed many times. They have their own line, so that their slow attempts do not delay the
+     * first retries of other records.
+     */
     private final Line late = new Line();
 
     RetryQueue(int workers) {
         this.workers = workers;
     }
 
-    /** Adds the first record of a task that has ended now. */
+    /** Schedules the next attempt of the first record of a task that has just failed. */
     void add(Task task, Duration delay, boolean outage, long now) {
         long timePerWorker = (now - task.startedAt) / workers;
         Line line = early;
@@ -56,7 +62,10 @@ final class RetryQueue {
         line.records.add(new Delayed(task.first, now + delay.toNanos()));
     }
 
-    /** Removes a record that is due; with {@code onlyUrgent}, one that also precedes other records. */
+    /**
+     * Removes and returns a record whose retry is due, or null. With {@code onlyUrgent}, it leaves those that must let
+     * other records go first.
+     */
     @Nullable
     BufferedRecord poll(long now, boolean onlyUrgent) {
         Line line = early.isReady(now, onlyUrgent) ? early : late;

@@ -4,20 +4,31 @@ import io.github.kafkatxn.processor.WaitReason;
 import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
 import org.jspecify.annotations.Nullable;
 
-/** The meaning of a polled record for its {@link Admission}. It follows from the topic and the headers. */
+/**
+ * What the lane does with a polled record: process it, skip it, or stop the partition at it. The topic and the headers
+ * of the record decide.
+ */
 public sealed interface Ruling {
     Ruling INPUT = new Take(null);
     Ruling SKIP = new Skip();
 
-    /** The core receives the record. An ordinary input has no origin. */
+    /** The lane buffers and processes the record. The origin is null for an ordinary input. */
     record Take(@Nullable RetryOrigin origin) implements Ruling {}
 
-    /** The record counts like an aborted one. */
+    /**
+     * The lane ignores the record like one of an aborted transaction: it is not transformed, and the offset passes it.
+     */
     record Skip() implements Ruling {}
 
-    /** The record holds its partition until {@link Reading#release}. */
+    /**
+     * The partition stops at this record until {@link Reading#release}, for example while another group may still
+     * process it.
+     */
     record Wait(WaitReason reason, String detail) implements Ruling {}
 
-    /** The record holds its partition until an operator asks for its dead letter. */
+    /**
+     * The record is no input, but for example the group's own dead letter. The partition stops at it until an operator
+     * asks to make it a dead letter.
+     */
     record Misplaced(String problem) implements Ruling {}
 }

@@ -2,7 +2,9 @@ package io.github.kafkatxn.processor.internal.core;
 
 import java.util.List;
 
-/** The next step of the producer that has the turn. */
+/**
+ * What the producer that is collecting outputs must do next. Only one of a lane's two producers does that at a time.
+ */
 public sealed interface SendStep {
     /** Send all outputs of these records, in order. With {@code flushEach}, flush after each record. */
     record Send(List<BufferedRecord> records, boolean flushEach) implements SendStep {}
@@ -10,12 +12,18 @@ public sealed interface SendStep {
     /** Flush, and report the acknowledgement. The transaction may take more records if no broker has throttled. */
     record Flush() implements SendStep {}
 
-    /** Ask again at this time, or after a change. */
+    /** There is nothing to send now. Ask again at this time, or earlier if the state of the lane changes. */
     record Wait(long until) implements SendStep {}
 
-    /** Send the offsets without a flush. Then flush, wait for the previous transaction, and try to hand over. */
+    /**
+     * The transaction takes no more records. Send its offsets while the last outputs are still in flight, which saves a
+     * round trip. Then flush, wait for the previous transaction, and go on to the commit.
+     */
     record Offsets() implements SendStep {}
 
-    /** Flush, and try to hand over. */
+    /**
+     * The transaction takes no more records. Flush, and go on to its commit or abort, as {@link CommitProtocol}
+     * decides.
+     */
     record End() implements SendStep {}
 }

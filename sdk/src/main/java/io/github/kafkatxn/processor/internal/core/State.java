@@ -4,7 +4,10 @@ package io.github.kafkatxn.processor.internal.core;
 interface State<S extends State<S>> {
     boolean allows(S next);
 
-    /** Returns the next state. An illegal move is a defect of the engine, after which the lane commits nothing. */
+    /**
+     * Returns the next state, or throws if the move is illegal. That would be a bug in this library, so the lane
+     * commits nothing afterwards.
+     */
     default S moveTo(S next, Object owner) {
         if (!allows(next)) {
             throw new IllegalStateException(owner + " cannot move from " + this + " to " + next);

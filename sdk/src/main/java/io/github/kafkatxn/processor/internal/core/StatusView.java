@@ -3,7 +3,10 @@ package io.github.kafkatxn.processor.internal.core;
 import java.util.List;
 import java.util.Optional;
 
-/** The core as an operator sees it: why a partition waits, and the request for a dead letter. */
+/**
+ * The queries and requests of an operator: why a partition waits, the pause of a topic, and the request for a dead
+ * letter.
+ */
 public final class StatusView extends CoreView {
     StatusView(LaneCore core) {
         super(core);
@@ -17,10 +20,14 @@ public final class StatusView extends CoreView {
         return Blocker.of(queue, core.outages, core.guard, core.scheduler, isPaused(queue), now);
     }
 
-    /** {@return why the lane does not read the partition} A record in memory may block it too. */
+    /**
+     * {@return why the lane does not fetch from the partition} A buffered record may block the partition too, which
+     * {@link #blocker} reports.
+     */
     public Optional<Hold> hold(PartitionQueue queue) {
         Hold hold = queue.state.hold();
-        // The partition has not yet reached the record that holds it.
+        // Fetching has stopped at a record, but earlier records are still being processed. So that record does not
+        // block the partition yet, and is not reported.
         boolean isAhead = queue.state.startsTransforms() && queue.oldest() != null;
         return isAhead ? Optional.empty() : Optional.ofNullable(hold);
     }
@@ -35,8 +42,8 @@ public final class StatusView extends CoreView {
     }
 
     /**
-     * An operator asks for the dead letter of a record that is not in memory. Returns whether it is a misplaced record
-     * that holds the partition. The lane then reads it again, and it becomes the {@link #released} one.
+     * An operator asks for the dead letter of a record that is not in memory. Returns whether the partition has stopped
+     * at this offset, because the record is no input. The lane then reads it again, and {@link #released} returns it.
      */
     public boolean releaseAsDeadLetter(PartitionQueue queue, long offset) {
         return !isLeaving(queue) && core.reading.releaseAsDeadLetter(queue, offset);
@@ -50,14 +57,21 @@ public final class StatusView extends CoreView {
         return record.is(RecordState.DONE);
     }
 
-    /** {@return whether the record runs together with later ones} Each of them then gets a task of its own next. */
+    /**
+     * {@return whether a worker has this record in a batch with later ones} If so, each of them runs alone at its next
+     * attempt. An operator's request for a dead letter needs that, because any record of a slow batch may be the slow
+     * one.
+     */
     public boolean separate(BufferedRecord oldest) {
         List<BufferedRecord> together = oldest.runsWith;
         together.forEach(BufferedRecord::batchFailed);
         return !together.isEmpty();
     }
 
-    /** An operator asks for the dead letter of the {@link #oldest} record. Returns false if that has its outputs. */
+    /**
+     * An operator asks for the dead letter of the {@link #oldest} record of a partition. Returns false if it is too
+     * late: the record has its outputs, or the lane is giving up the partition.
+     */
     public boolean requestDeadLetter(BufferedRecord record) {
         boolean possible = !record.hasOutputs() && !isLeaving(record.queue);
         if (possible) {

@@ -6,16 +6,18 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * Finds the acquired records that would wait for a worker far longer than {@link AcquisitionSize} has planned. That
- * happens when slow records follow quick ones. Other members could process them meanwhile.
+ * Finds the records that a member of a share group should release, because they would wait for a worker far longer than
+ * {@link AcquisitionSize} has planned. That happens when slow records follow quick ones. Other members could process
+ * them meanwhile.
  *
- * <p>It watches the records that have not started within the planned time, and measures how quickly they start. The
- * measurement is long enough that idle members have returned to small acquisitions by its end.
+ * <p>It watches the records that have not started within the planned time, and measures for two seconds how quickly
+ * they start. By then, idle members have returned to small polls. Otherwise one of them could acquire all released
+ * records, and would have to release them again.
  */
 final class SurplusRecords {
     private static final long MEASUREMENT = Duration.ofSeconds(2).toNanos();
 
-    /** There is a surplus if the waiting records need this many times the planned time. */
+    /** The member releases records if the waiting ones would need more than this many times the planned second. */
     private static final int FAR_LONGER = 4;
 
     private final List<PartitionQueue> records;
@@ -24,7 +26,7 @@ final class SurplusRecords {
     private List<BufferedRecord> watched = List.of();
     private long watchedSince;
 
-    /** Each queue has one record. */
+    /** In a share group, each acquired record has a queue of its own, so the list has one entry for each record. */
     SurplusRecords(List<PartitionQueue> records, int workers, AcquisitionRoom room) {
         this.records = records;
         this.workers = workers;
@@ -49,7 +51,8 @@ final class SurplusRecords {
                     watched.stream().filter(SurplusRecords::isUnstarted).toList();
             long startSoon = (watched.size() - waiting.size()) * AcquisitionSize.SOON / (now - watchedSince);
             watched = List.of();
-            // Each poll acquires a record for each worker, however slowly a rate limit lets them start.
+            // Release nothing if at most one record waits for each worker, even if a low rate limit makes them wait
+            // long. The next poll would acquire as many again, so a release would only raise their delivery counts.
             if (waiting.size() > Math.max(workers, FAR_LONGER * startSoon) && !onlyFails()) {
                 return waiting.subList((int) startSoon, waiting.size());
             }
@@ -57,7 +60,11 @@ final class SurplusRecords {
         return List.of();
     }
 
-    /** The application does not declare each outage. */
+    /**
+     * {@return whether records have failed, and none has succeeded during the measurement} That is probably an outage
+     * whose exceptions the application has not declared as one. The records would fail in other members too, so this
+     * one keeps them.
+     */
     private boolean onlyFails() {
         return !room.hasSucceededSince(watchedSince) && all().anyMatch(BufferedRecord::hasFailed);
     }

@@ -8,18 +8,28 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * The failed records of one topic, and what the successes of other records show about them. The order in which records
- * use up their attempts shows nothing, because the back-off moves all bad records of a backlog to its end.
+ * The failed records of one topic, and what the successes of other records show about them. If another record succeeds
+ * between two failures of a record, the system works, and that record is bad.
+ *
+ * <p>It would not be enough to count the records that use up their attempts in a row. Bad records wait between their
+ * attempts while good ones finish. So at the end of a backlog, all bad records fail in a row, although the system
+ * works.
  */
 final class Suspects {
-    /** How much speaks for a fault of the record, if it fails once more. */
+    /**
+     * How strongly the successes of other records suggest that a failed record is bad, provided that it fails once
+     * more.
+     */
     enum Evidence {
         NONE,
 
-        /** A record that began during its first attempt has succeeded. An outage may have begun since then. */
+        /**
+         * Weak evidence: another record has begun during the first attempt of this one, and has succeeded. An outage
+         * may have begun just after that, and failed this one.
+         */
         OVERTAKEN,
 
-        /** A record that began after its first failure has succeeded. */
+        /** Strong evidence: another record has begun after the first failure of this one, and has succeeded. */
         OUTLASTED
     }
 
@@ -30,7 +40,10 @@ final class Suspects {
         final long failedAt;
         Evidence evidence = Evidence.NONE;
 
-        /** The evidence that is older than the running attempt. */
+        /**
+         * The evidence that existed before the running attempt began. Only that counts if the attempt fails: a success
+         * during the attempt may mean that the system has recovered just too late for it.
+         */
         Evidence earlier = Evidence.NONE;
 
         Suspect(BufferedRecord record, long number, long startedAt, long failedAt) {
@@ -49,7 +62,7 @@ final class Suspects {
 
     private final Map<BufferedRecord, Suspect> all = new HashMap<>();
 
-    /** Those that have not outlasted a success, in the order of their first failures. */
+    /** The failed records that no later success has proved bad yet, in the order of their first failures. */
     private final TreeSet<Suspect> open = new TreeSet<>(Comparator.comparingLong(suspect -> suspect.number));
 
     private long added;
@@ -66,10 +79,11 @@ final class Suspects {
     }
 
     /**
-     * Notes a success.
+     * Notes that a record which began at {@code startedAt} has succeeded. That is evidence against the records that had
+     * failed before.
      *
-     * @param vouches how many records can outlast it. Without a limit, one record that passes a filter during an outage
-     *     would condemn all others
+     * @param vouches against how many failed records it counts as strong evidence. Without a limit, one record that
+     *     needs no database could succeed during an outage, and turn all waiting records into dead letters
      * @return the records about which there is new evidence
      */
     List<BufferedRecord> succeeded(long startedAt, long vouches) {
@@ -94,13 +108,18 @@ final class Suspects {
         return judged;
     }
 
-    /** {@return the evidence that the attempt which has just failed confirms} */
+    /**
+     * {@return the evidence against a record that has just failed again} Only successes from before that attempt count.
+     */
     Evidence confirmed(BufferedRecord record) {
         Suspect suspect = all.get(record);
         return suspect == null ? Evidence.NONE : suspect.earlier;
     }
 
-    /** Ends a failed attempt. Returns whether there is evidence that only another attempt can confirm. */
+    /**
+     * Ends a failed attempt. Returns whether another record has succeeded during it. That success counts against this
+     * record only if it fails once more.
+     */
     boolean attemptEnded(BufferedRecord record) {
         Suspect suspect = all.get(record);
         if (suspect == null || suspect.earlier == suspect.evidence) {
@@ -118,7 +137,7 @@ final class Suspects {
         return all.isEmpty();
     }
 
-    /** {@return how many records have not outlasted a success} */
+    /** {@return how many failed records no later success has proved bad yet} */
     int unvouched() {
         return open.size();
     }

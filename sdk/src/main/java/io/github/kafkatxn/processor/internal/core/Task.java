@@ -11,7 +11,7 @@ public final class Task {
     public final BufferedRecord first;
     public final long startedAt;
 
-    /** Of the first record. A record with earlier attempts has a task of its own. */
+    /** The earlier attempts of the first record. A record with earlier attempts has a task of its own. */
     public final History history;
 
     /** Whether the first record has failed before, for any reason. */
@@ -22,7 +22,9 @@ public final class Task {
     /** Whether the task has failed in the deserializer of its first value. */
     boolean valueFailed;
 
-    /** Null unless the worker has continued a {@link Run} after this task. */
+    /**
+     * The next task, if the worker has started it without reporting this one, as a {@link Run} allows. Otherwise null.
+     */
     @Nullable
     Task nextInRun;
 

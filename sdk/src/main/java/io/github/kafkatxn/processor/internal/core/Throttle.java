@@ -3,12 +3,18 @@ package io.github.kafkatxn.processor.internal.core;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Decides when a transform may start. All lanes of a processor share one, so each answer can be outdated at once. */
+/**
+ * Decides when a transform may start: under the rate limit, and after another system has asked the processor to wait.
+ * All lanes of a processor share one, so another thread can make an answer outdated at once.
+ */
 public interface Throttle {
     /** {@return when the next transform may start} It is {@link Times#AT_ONCE} while nothing holds transforms back. */
     long opensAt();
 
-    /** {@return whether transforms may start without {@link #start}} The answer may be false without need. */
+    /**
+     * {@return whether there is neither a rate limit nor a wait, so that transforms need not call {@link #start}} After
+     * a wait has ended, the answer can stay false until the next call of that method.
+     */
     boolean isFree(long now);
 
     /** {@return until when another system has asked the whole processor to wait} */
@@ -23,7 +29,7 @@ public interface Throttle {
     @Nullable
     Task start(long now, IntFunction<@Nullable Task> next);
 
-    /** This many records of a task have not reached the transform. */
+    /** This many records of a task have not reached the transform, so they no longer count against the rate limit. */
     void unused(Task task, int records);
 
     /** No transform starts before this time. */

@@ -1,9 +1,10 @@
 package io.github.kafkatxn.processor.internal.core;
 
 /**
- * Limits the records of a batch, after another system has asked the whole processor to wait. Most systems count calls,
- * so a refused batch is repeated as it was. But some count records, and never accept a large batch. So repeated
- * refusals halve the batches, and successes let them grow again. A success says nothing about larger batches.
+ * Limits the records of a batch, after a system that the transform calls has refused it and asked the processor to
+ * wait. Most systems limit calls, so a refused batch is repeated as it was. But some limit records, and never accept a
+ * large batch. So repeated refusals halve the batches, and successes let them grow again. The success of a small batch
+ * does not cancel the refusals of larger ones.
  */
 final class ThrottledBatches {
     private static final int REFUSALS_BEFORE_HALVING = 3;
@@ -17,7 +18,10 @@ final class ThrottledBatches {
         return limit;
     }
 
-    /** The refusals of one round count once. */
+    /**
+     * Counts a refused batch, and halves the limit at each third one. Batches that ran at the same time are refused
+     * together, so they count once.
+     */
     void refused(Task task, long now) {
         largestRefused = Math.min(limit, Math.max(largestRefused, task.size()));
         if (task.startedAt < refusedAt) {
@@ -31,7 +35,7 @@ final class ThrottledBatches {
         }
     }
 
-    /** A task that has reached the limit raises it by a tenth. */
+    /** A batch with this many records has succeeded. If it was as large as the limit, the limit grows by a tenth. */
     void succeeded(int records) {
         if (records >= largestRefused) {
             refusals = 0;

@@ -3,14 +3,20 @@ package io.github.kafkatxn.processor.internal.core;
 import java.time.Duration;
 
 /**
- * Saves requests while records arrive a few at a time. A fetch, a produce request and the wake-ups of their threads
- * then cost more than the records, which must wait for the end of a transaction anyway.
+ * Delays polls and sends a little while records arrive a few at a time, to save requests. A fetch, a produce request
+ * and the wake-ups of their threads then cost more than the records themselves. Those records must wait for the end of
+ * a transaction anyway.
  */
 final class Trickle {
-    /** A lane with more bytes of records and outputs fetches and sends as early as it can. */
+    /**
+     * Traffic counts as low while the buffered records and outputs have at most this many bytes. With more, the lane
+     * fetches and sends as early as it can.
+     */
     private static final long BYTES = 64L << 10;
 
-    /** A burst waits at most this long for a slow commit. */
+    /**
+     * The longest delay of a poll or a send. So if a commit is slow, a sudden burst of records waits at most this long.
+     */
     private static final long LONGEST_REST = Duration.ofMillis(50).toNanos();
 
     private final boolean adapts;
@@ -26,28 +32,36 @@ final class Trickle {
         this.acquisitions = acquisitions;
     }
 
-    /** A share group has few records even during a backlog, and its next ones can depend on the commit. */
+    /**
+     * {@return whether the traffic is low enough for delays} They never apply in a share group. Its member buffers few
+     * records even during a backlog, and may get the next ones only after the commit.
+     */
     private boolean applies() {
         return adapts && !acquisitions.isInUse() && memory.hasAtMost(BYTES);
     }
 
     /**
-     * {@return until when a transaction keeps its outputs while the previous one commits} One request then takes them
-     * all. Distant brokers receive them at once, because early offsets would collide with that request.
+     * {@return until when a transaction keeps its outputs unsent while the previous one commits} One request can then
+     * take them all. A transaction that sends its offsets early, because the brokers are distant, keeps nothing. Its
+     * outputs and its offsets would add partitions to the transaction at the same time, and the coordinator would make
+     * one request retry.
      */
     long holdsOutputsUntil(TransactionContents transaction) {
         return !transaction.sendsOffsetsEarly && applies() ? transaction.begunAt + LONGEST_REST : Times.AT_ONCE;
     }
 
-    /** {@return when a producer must look for more records, unless its transaction ends before} */
+    /**
+     * {@return when a producer with an open transaction next looks for outputs, unless the transaction ends before}
+     * With low traffic, it looks less often.
+     */
     long sendAt(long now) {
         return applies() ? now + LONGEST_REST : Times.AT_ONCE;
     }
 
     /**
-     * A transaction takes no more records. New records could not be committed before its commit, so the next poll waits
-     * for {@link #commitBegins}, at most {@link #LONGEST_REST}. But if transforms are running, the lane polls at once:
-     * they need that time for the new records.
+     * A transaction takes no more records. New records could only join the next one, so the next poll waits for
+     * {@link #commitBegins}, at most {@link #LONGEST_REST}. But if the workers are busy, the lane polls at once,
+     * because the transforms of the new records need that time.
      */
     void filled(long now) {
         pollAt = scheduler.isIdle() ? now + LONGEST_REST : Times.AT_ONCE;

@@ -1,16 +1,21 @@
 package io.github.kafkatxn.processor.internal.core;
 
-/** The state of one of the two producers of a lane. */
+/**
+ * The state of one of the two producers of a lane. They take turns: one gets the new outputs, while the other commits.
+ */
 enum TurnState implements State<TurnState> {
     /** Has no transaction. */
     IDLE,
-    /** Has the turn, and sends outputs. */
+    /** Has an open transaction, and is the producer that gets the new outputs. */
     FILLING,
-    /** Has the turn, and sends its offsets beside its last outputs. */
+    /** Takes no more outputs, and sends its offsets while the last outputs are still in flight. */
     SENDS_OFFSETS,
-    /** The brokers have all its outputs. It commits while the other producer has the turn. */
+    /** The brokers have acknowledged all its outputs. It commits, while the other producer gets the new outputs. */
     HANDED_OVER,
-    /** Has the turn, but the previous transaction was not committed or is in doubt, or an output was rejected. */
+    /**
+     * Must abort its open transaction: an output was rejected, or the previous transaction was not committed or has an
+     * unknown outcome.
+     */
     MUST_ABORT;
 
     @Override

@@ -9,9 +9,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The core as the workers see it. Each task ends with one call of a method that takes it. */
+/**
+ * What the workers ask the state of their lane, and report to it. A worker gets its records from {@link #nextTask}, and
+ * must end each task with one call, such as {@link #transformed}, {@link #failed} or {@link #abandon}.
+ */
 public final class WorkerView extends CoreView {
-    /** No running task began after this time. It spares the workers a look at the clock for each success. */
+    /**
+     * No running task began after this time. When a worker reports a result, the next nanosecond serves as the current
+     * time, so that the worker need not read the clock for each record.
+     */
     private long lastStart;
 
     WorkerView(LaneCore core) {
@@ -26,15 +32,18 @@ public final class WorkerView extends CoreView {
     }
 
     /**
-     * {@return the run that begins with the task which {@link #nextTask} has just returned, or null} There is one only
-     * while a producer has an open transaction. That producer asks again by itself, and so ends the run. An idle one
-     * would wait for a signal.
+     * {@return a {@link Run}, in which the worker continues after this new task without the lock; or null} There is one
+     * only while a producer has an open transaction. That producer looks for outputs regularly, which ends the run and
+     * shows it the results. An idle producer waits for a signal, which a run would not give.
      */
     public @Nullable Run runFrom(Task task) {
         return core.turns.waitsForRecords() ? null : core.scheduler.runFrom(task);
     }
 
-    /** The worker has come as far as this task, which then ends like any other. */
+    /**
+     * Ends a {@link Run}, and applies the results that the worker has collected in it without the lock. The worker is
+     * still busy with {@code running}, and reports that task like any other.
+     */
     public void endRun(Run run, Task running) {
         if (running != run.first) {
             lastStart = running.startedAt;
@@ -47,36 +56,46 @@ public final class WorkerView extends CoreView {
         return core.startsTransforms() ? core.scheduler.nextAt() : Times.NEVER;
     }
 
-    /** The records of the task share this result, so one transaction contains all of them. */
+    /** The transform has succeeded. All records of the task share this result, so they commit in one transaction. */
     public void transformed(Task task, Result result) {
         core.transforms.transformed(task, result, lastStart + 1);
         outputsAdded(task);
     }
 
-    /** Each of the first records of the task has a result of its own. The others wait for a worker again. */
+    /**
+     * A database transaction has applied the first records of the task, each with a result of its own. The other
+     * records wait for a worker again.
+     */
     public void applied(Task task, List<Result> results, long now) {
         core.transforms.applied(task, results, task.startedAt, now);
         outputsAdded(task);
     }
 
-    /** Like {@link #applied}, for results that the database had stored. They do not show that the transform works. */
+    /**
+     * Like {@link #applied}, for results that the database had stored in an earlier attempt. No transform has run, so
+     * they do not count as a success that shows that the system works.
+     */
     public void restored(Task task, List<Result> results, long now) {
         core.transforms.applied(task, results, Times.AT_ONCE, now);
         outputsAdded(task);
     }
 
-    /** One of these records has made the task fail. Each of them gets a task of its own, and no attempt counts. */
+    /**
+     * A task with several records has failed because of one of the {@code suspects}. Each of them runs alone next, to
+     * find out which. The failure counts as an attempt for none of them.
+     */
     public void split(Task task, List<BufferedRecord> suspects) {
         core.transforms.split(task, suspects);
     }
 
-    /** Like {@link #split}, but the task continues. */
+    /** Makes each of these records run alone at its next attempt. Unlike {@link #split}, this does not end the task. */
     public void suspect(List<BufferedRecord> suspects) {
         core.transforms.suspect(suspects);
     }
 
     /**
-     * The first record of the task has failed. If it leaves, the task ends with {@link #gaveUp}.
+     * The first record of the task has failed. This ends the task, unless the answer is to give the record up. The
+     * worker then creates its dead letter or its record for a retry topic, and calls {@link #gaveUp}.
      *
      * @param existingTopics the output topics that are known to exist
      */
@@ -94,12 +113,19 @@ public final class WorkerView extends CoreView {
         return consequence;
     }
 
-    /** Precedes {@link #failed} if the deserializer of the value has thrown. */
+    /**
+     * Call this before {@link #failed} if the deserializer of the value has thrown. Such failures are counted
+     * separately, because a tombstone can succeed although that deserializer is broken.
+     */
     public void valueFailed(Task task) {
         task.valueFailed = true;
     }
 
-    /** A retry of deleted topics must neither wait forever nor stop the other topics. */
+    /**
+     * Turns the wait for a missing output topic into a dead letter, if the record is a retry whose input topic is
+     * deleted too, and it has waited long enough. Otherwise that leftover would stop the processor for all other
+     * topics.
+     */
     private Verdict limited(Task task, Verdict verdict, Set<String> existingTopics, long now) {
         return verdict instanceof Verdict.Outage outage
                         && outage.cause() instanceof MissingTopicException missing
@@ -108,7 +134,7 @@ public final class WorkerView extends CoreView {
                 : verdict;
     }
 
-    /** Keeps the description of a failure for {@code blocker}. */
+    /** Keeps the description of a failure, so that the status can say why the oldest record blocks its partition. */
     public void describeFailure(BufferedRecord record, String failure) {
         if (record.queue.isOldest(record)) {
             record.queue.failureOfOldest = failure;

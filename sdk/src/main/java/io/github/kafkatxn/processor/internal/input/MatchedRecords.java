@@ -27,7 +27,11 @@ final class MatchedRecords {
 
     private final WarningLimiter warnings = new WarningLimiter();
 
-    /** The topics about whose passing records the lane has warned. Another thread removes deleted ones. */
+    /**
+     * The topics for which the lane has warned that the transform receives another group's retries or dead letters in
+     * spite of {@code skipMovedRecords()}. It warns once for each topic. The set is concurrent, because another thread
+     * removes deleted topics.
+     */
     private final Set<String> passing = ConcurrentHashMap.newKeySet();
 
     private final LaneContext lane;

@@ -2,25 +2,35 @@ package io.github.kafkatxn.processor.internal.core.failure;
 
 import io.github.kafkatxn.processor.StopReason;
 
-/** The answer of the core to a {@link Verdict}. The task has ended, unless its record leaves. */
+/** What happens to a record after a failed attempt. The worker's task has ended, except with {@link Leaves}. */
 public sealed interface Consequence {
     /** The record gets another attempt, from this lane or from the next owner of its partition. */
     record Retries() implements Consequence {}
 
-    /** The record waits for another system or, if it is suspended, for the success of another record. */
+    /**
+     * The record waits for an unavailable system. With {@code suspended}, it has used its attempts, but too many
+     * records have failed in a row, so it waits until another record succeeds.
+     */
     record Waits(Throwable cause, boolean suspended) implements Consequence {}
 
     /**
-     * The worker must create the record for the next place, and report that it has given up.
+     * The record is given up. The worker must create its dead letter or its record for a retry topic, as the fate says,
+     * and report that with {@code gaveUp}.
      *
      * @param inARow its number among the dead letters since the last success in its topic; 0 if it does not count. For
      *     a record from the replay topic, its number among the failed replays since the last successful one
      */
     record Leaves(Fate.Failed fate, long inARow) implements Consequence {}
 
-    /** The lane stops, so the failure does not count: the application may have closed what the transform needs. */
+    /**
+     * The record stays unprocessed, and its failure does not count, because the lane is stopping. The application may
+     * already have closed what the transform needs, so the record may be good.
+     */
     record Unprocessed() implements Consequence {}
 
-    /** The processor must stop. No further transform starts, because a database would skip the record. */
+    /**
+     * The processor must stop. No further transform starts: a later record would move the position in a database past
+     * this one, which would then never be applied.
+     */
     record Stops(StopReason reason) implements Consequence {}
 }

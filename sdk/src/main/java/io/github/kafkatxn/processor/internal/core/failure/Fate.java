@@ -1,13 +1,13 @@
 package io.github.kafkatxn.processor.internal.core.failure;
 
-/** How a record leaves its partition. */
+/** How the processing of an input record ends: with a success, a move to a retry topic, or a dead letter. */
 public sealed interface Fate {
     Fate PROCESSED = new Processed();
 
     /** The transform has succeeded. */
     record Processed() implements Fate {}
 
-    /** The record has failed. Its last output takes it to another topic. */
+    /** The record has failed. Its last output is a copy of it, for a retry topic or the dead-letter topic. */
     sealed interface Failed extends Fate {
         /** {@return how many attempts have failed} */
         int attempts();
@@ -15,7 +15,7 @@ public sealed interface Fate {
         /** {@return the last failure} */
         Throwable cause();
 
-        /** {@return what messages call its last output} */
+        /** {@return the word for that copy of the record in log lines and error messages} */
         default String noun() {
             return this instanceof Retry ? "retry" : "dead letter";
         }
@@ -24,8 +24,9 @@ public sealed interface Fate {
     /**
      * The record moves to a retry topic.
      *
-     * @param ownFailure whether the {@code DeadLetterGuard} has blamed the record. While it fails with the same class
-     *     of exception, it does not count again, and waits only if other records do
+     * @param ownFailure whether the {@code DeadLetterGuard} takes the record for bad, and not for the victim of an
+     *     outage. If it fails with the same class of exception in the retry topic, it does not count against
+     *     {@code maxDeadLettersInARow} again, and waits for a success only if other records do
      */
     record Retry(String topic, int attempts, Throwable cause, boolean ownFailure) implements Failed {}
 

@@ -4,12 +4,13 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meaning of a record in a retry topic or the replay topic.
+ * What the headers of a record in a retry topic or the replay topic say: where it first came from, and when it is due.
  *
  * @param record as its transform receives it, with the original topic, partition, offset, timestamp and headers
  * @param dueAt no transform starts before this time
  * @param problem why the record is no retry of this processor, or null. It then becomes a dead letter at {@code dueAt}
- * @param ownFailure the class of the exception for which its move has blamed the record, or null
+ * @param ownFailure the class of the exception for which the record was found bad when it moved here; null if an outage
+ *     may have been the cause
  * @param isReplay whether the record is in the replay topic
  */
 public record RetryOrigin(

@@ -30,7 +30,7 @@ public final class StopReasons {
     public static StopReason of(TxnError error) {
         boolean configuration = error.category() == ErrorCategory.INVALID_CONFIGURATION
                 || (error.operation() == Operation.INIT && error.cause() instanceof KafkaException);
-        // A ConfigException has its own advice.
+        // A ConfigException already says what to change, so no advice is added to it.
         String message = error.cause() instanceof ConfigException
                 ? error.description()
                 : Advice.forCaller(error, Advice.Caller.PROCESSOR).message();
@@ -56,7 +56,8 @@ public final class StopReasons {
                     ? of(error)
                     : of(Kind.UNEXPECTED, message, cause);
         } catch (Throwable classes) {
-            // A class of the classifier cannot be loaded. The processor still needs a reason.
+            // ErrorClassifier itself has failed, for example because its classes cannot be loaded. The processor still
+            // needs a reason to report, so use the plain message.
             return of(Kind.UNEXPECTED, message, cause);
         }
     }

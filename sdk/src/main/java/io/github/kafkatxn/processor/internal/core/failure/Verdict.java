@@ -3,7 +3,9 @@ package io.github.kafkatxn.processor.internal.core.failure;
 import io.github.kafkatxn.processor.StopReason;
 import java.time.Duration;
 
-/** The meaning of a failed attempt. */
+/**
+ * What the exception of a failed attempt calls for, for example another attempt or a wait for an unavailable system.
+ */
 public sealed interface Verdict {
     /**
      * The attempt counts, and the record gets another one after this delay.
@@ -31,18 +33,20 @@ public sealed interface Verdict {
         }
     }
 
-    /** The record gets no further attempt now. {@code Places} says where it goes. */
+    /** The record gets no further attempt now. {@code Places} chooses its retry topic, or makes it a dead letter. */
     record GiveUp(int failedAttempts, Reason reason, Throwable cause) implements Verdict {
         public enum Reason {
-            /** A later attempt may succeed. */
+            /** The record has used its attempts. A later one may succeed, so it can go to a retry topic. */
             ATTEMPTS,
             /** A deserializer has failed. The record or the deployment is broken. */
             UNREADABLE,
-            /** The application has blamed the record. */
+            /**
+             * The record is known to be bad, for example because the transform threw {@code RejectedRecordException}.
+             */
             REJECTED
         }
     }
 
-    /** A person has to change something. The record stays unprocessed. */
+    /** The processor must stop until a person changes something, such as a setting. The record stays unprocessed. */
     record Stop(StopReason reason) implements Verdict {}
 }

@@ -3,21 +3,30 @@ package io.github.kafkatxn.processor.internal.ledger.core;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
-/** What a lane does with a record that the ledger has settled. */
+/**
+ * What a lane does with a record of a share group, once the ledger topic has shown whether a transaction has committed
+ * it.
+ */
 public enum Disposal {
-    /** No claim has committed the record, and the lane has no outputs for it yet. */
+    /** No transaction has committed the record, and the lane has no outputs for it yet, so it runs the transform. */
     TRANSFORM,
-    /** No claim has committed the record, so the lane sends the outputs of its failed transaction again. */
+    /** No transaction has committed the record, so the lane sends the outputs of its failed transaction again. */
     SEND_AGAIN,
-    /** The transaction of this lane was committed, although it seemed to fail. */
+    /**
+     * The transaction of this lane was committed, although it seemed to fail. The lane only acknowledges the record.
+     */
     ACCEPT_AS_OWN,
-    /** Another transaction has committed the record. */
+    /** Another transaction has committed the record. The lane acknowledges this delivery, and sends no outputs. */
     ACCEPT_AS_DUPLICATE,
-    /** The group has finished the record. An acceptance could lose it after a reset of the offsets. */
+    /**
+     * The start offset of the share partition has passed the record, so the group has finished it. The lane releases it
+     * instead of accepting it. If an operator has just reset the group's offsets, the record is due again, and an
+     * acceptance would lose it.
+     */
     RELEASE;
 
     /**
-     * Decides about a settled record.
+     * Decides what to do with a record whose standing in the ledger is no longer open.
      *
      * @param ownClaim the id of the failed or doubtful transaction of this lane that had the record, if there is one
      */

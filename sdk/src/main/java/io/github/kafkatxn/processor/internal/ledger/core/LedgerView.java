@@ -9,9 +9,10 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a lane has read of one ledger partition, without a gap. It keeps only the claims that can still matter: those
- * that are not known as aborted, and have a record at or above the floor. If the partition is trimmed beyond the
- * position, the lane needs a new view. Not thread-safe.
+ * What a lane has read of one partition of the ledger topic, without a gap. It keeps only the claims that can still
+ * matter: those that may be committed, and have an input record at or above the floor. The <i>floor</i> is the highest
+ * known start offset of the share partition, so the group has finished all records below it. If the ledger is deleted
+ * beyond the position, the lane needs a new view. Not thread-safe.
  */
 public final class LedgerView {
     private final long beginning;
@@ -42,7 +43,10 @@ public final class LedgerView {
         return floor;
     }
 
-    /** {@return the offset before which the lane may delete claims} A claim in the ledger names it. */
+    /**
+     * {@return the offset of the ledger before which the lane may delete claims} It is the highest such offset that any
+     * claim has named, so other readers can tell that deletion from a loss.
+     */
     public long cut() {
         return cut;
     }
@@ -52,7 +56,10 @@ public final class LedgerView {
         return claims.size();
     }
 
-    /** {@return whether a claim has explained why the partition begins where it does} */
+    /**
+     * {@return whether no claim that matters was deleted before this view began} That is certain if the partition
+     * begins at 0, or if a claim allows the deletion of everything before its first offset.
+     */
     public boolean isComplete() {
         return cut >= beginning;
     }
@@ -72,7 +79,10 @@ public final class LedgerView {
         position = Math.max(position, offset);
     }
 
-    /** The share partition has had this start offset, at any time. */
+    /**
+     * The share partition has had this start offset at some time, so the group has finished all records below it.
+     * Forgets the claims that have only such records.
+     */
     public void raiseFloor(long startOffset) {
         if (startOffset > floor) {
             floor = startOffset;
@@ -94,20 +104,29 @@ public final class LedgerView {
         committed.addAll(decided);
     }
 
-    /** {@return the claim that a transaction writes for these records} A lane has only one open claim here. */
+    /**
+     * {@return the claim that a transaction writes for these records} It also names the offset of the first claim that
+     * still matters, so that older ones can be deleted. A lane has only one open claim in a ledger partition at a time.
+     */
     public Claim claim(Uuid id, OffsetRanges records) {
         ownClaim = id;
         long needed = claims.isEmpty() ? position : claims.firstKey();
         return new Claim(id, records, floor, isComplete() ? needed : 0);
     }
 
-    /** Decides whether the transaction may commit that has written this claim at this offset. */
+    /**
+     * Decides whether the transaction that has written this claim at this offset of the ledger may commit. It may not
+     * if an earlier claim that may be committed has one of its records.
+     */
     public ClaimCheck check(Claim own, long offset) {
         if (position <= offset) {
             return ClaimCheck.UNREAD;
         }
         if (!isComplete()) {
-            // A processor trims only after it has read the cut. So that cut precedes each claim written afterwards.
+            // Claims are missing at the beginning, and no claim that was read allows their deletion. A processor
+            // deletes only what an existing claim allows. So if the own claim was created after this view began, the
+            // view would have read that permission before it, and something else has deleted the claims. If the own
+            // claim is older than the view, the permission may still follow.
             return own.id().equals(ownClaim) ? ClaimCheck.CLAIMS_LOST : ClaimCheck.UNCERTAIN;
         }
         if (claims.headMap(offset).values().stream()
@@ -120,7 +139,11 @@ public final class LedgerView {
         return own.equals(claims.get(offset)) ? ClaimCheck.CLEAR : ClaimCheck.UNCERTAIN;
     }
 
-    /** Decides what to do with an input record. Read to the end first; otherwise the next check can fail again. */
+    /**
+     * Tells whether a transaction has committed the input record at this offset. Read the ledger to its end first.
+     * Otherwise the record can seem free although a claim has it, and its next transaction would abort in
+     * {@link #check}.
+     */
     public Standing standing(long record) {
         if (!isComplete()) {
             return new Standing.Free();

@@ -3,19 +3,28 @@ package io.github.kafkatxn.processor.internal.ledger.core;
 import java.time.Duration;
 
 /**
- * Decides what a record below the floor of one partition means. Usually the member has lost its lock long ago, and
- * another member has finished it. But after a reset of the offsets, the record is due, and its claim may be deleted.
+ * Decides what it means if a member has a record below the floor, which is the highest start offset that its share
+ * partition is known to have had. Usually the member lost its lock long ago, and another member has finished the
+ * record. The coordinator then reports a start offset at or above the floor.
+ *
+ * <p>But if the start offset stays lower, an operator has reset the group's offsets. The record is then due again, and
+ * the ledger may no longer show whether it was committed. So the processor must stop.
  */
 public final class ResetDetector {
-    /** A coordinator can report an old start offset, but not for this long. */
+    /**
+     * A start offset that stays too low for this long counts as a reset of the group's offsets. A coordinator can
+     * report an outdated one, but not for so long.
+     */
     public static final Duration PATIENCE = Duration.ofSeconds(30);
 
     public enum Verdict {
-        /** The group has finished all records below the floor. */
+        /**
+         * The start offset has reached the floor, so the offsets were not reset, and the group has finished the record.
+         */
         FINISHED,
-        /** The lane keeps the records, and asks again. */
+        /** The start offset is too low, but may only be outdated. The lane keeps the records, and asks again. */
         ASK_AGAIN,
-        /** The processor must stop. */
+        /** The start offset has stayed too low, so the group's offsets were reset. The processor must stop. */
         RESET
     }
 
@@ -23,13 +32,17 @@ public final class ResetDetector {
     private long firstReport;
     private long lastReport;
 
-    /** Judges the start offset that a broker has just reported. It is negative if the group has none. */
+    /**
+     * Compares the start offset that a broker has just reported with the highest one known, the {@code floor}. The
+     * start offset is negative if the group has none.
+     */
     public Verdict reported(long startOffset, long floor, long now) {
         if (startOffset >= floor) {
             suspects = false;
             return Verdict.FINISHED;
         }
-        // Two old answers with a long silence between them prove nothing.
+        // Start the clock at the first low answer, and again after a long gap between answers. Two outdated answers
+        // that are far apart do not show that the start offset has stayed low in between.
         if (!suspects || now - lastReport > PATIENCE.toNanos()) {
             suspects = true;
             firstReport = now;

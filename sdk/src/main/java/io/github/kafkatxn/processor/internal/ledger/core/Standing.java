@@ -2,18 +2,33 @@ package io.github.kafkatxn.processor.internal.ledger.core;
 
 import org.apache.kafka.common.Uuid;
 
-/** What the ledger says about an input record that is in no open transaction of the lane. */
+/**
+ * Whether the ledger topic shows that some transaction has committed an input record. The lane asks this only for a
+ * record that is in none of its own open transactions.
+ */
 public sealed interface Standing {
 
-    /** The lane processes the record. The check of its claim has the last word. */
+    /**
+     * No transaction is known to have the record, so the lane processes it. Another member may still do the same, which
+     * the check of the ledger before the commit detects.
+     */
     record Free() implements Standing {}
 
-    /** The outputs of the record are committed with this claim. The lane only accepts the record. */
+    /**
+     * The transaction with this claim has committed the outputs of the record. The lane only acknowledges the record.
+     */
     record Committed(Uuid claim) implements Standing {}
 
-    /** The lane must look up whether the claim at this offset of the ledger is committed. */
+    /**
+     * A transaction has claimed the record, at this offset of the ledger. The lane must look up whether it was
+     * committed.
+     */
     record Contested(long ledgerOffset) implements Standing {}
 
-    /** The lane must not process or accept the record. {@link ResetDetector} decides. */
+    /**
+     * The record is below {@code floor}, a start offset that the share partition has had, so its claim may be deleted.
+     * The lane must neither process nor accept it. {@link ResetDetector} decides whether the group has finished it, or
+     * the group's offsets were reset.
+     */
     record BelowFloor(long floor) implements Standing {}
 }

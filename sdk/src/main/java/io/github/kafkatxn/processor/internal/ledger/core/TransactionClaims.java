@@ -9,10 +9,13 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
-/** The claims of one transaction, one for each input partition. Decides whether it may commit. Not thread-safe. */
+/**
+ * The claims that one transaction writes to the ledger topic: for each input partition, the offsets of its records.
+ * Decides whether the transaction may commit. Not thread-safe.
+ */
 public final class TransactionClaims {
 
-    /** The check that forbids the commit, and its input partition. */
+    /** Why the ledger forbids the commit, and for which input partition. */
     public record Refusal(TopicPartition input, ClaimCheck check) {}
 
     private final Uuid id;
@@ -42,10 +45,10 @@ public final class TransactionClaims {
     }
 
     /**
-     * Checks the claim of one partition.
+     * Checks whether the ledger allows the transaction to commit its records of one input partition.
      *
      * @param offset where the claim is in the ledger; null if no broker has acknowledged it
-     * @return false if the lane must read the view further, and call this again
+     * @return false if the lane must read more of the ledger, and call this again
      */
     public boolean check(TopicPartition input, @Nullable Long offset, LedgerView view) {
         ClaimCheck check =
@@ -54,7 +57,7 @@ public final class TransactionClaims {
         return check != ClaimCheck.UNREAD;
     }
 
-    /** {@return the gravest reason to abort; null only if each claim is clear} */
+    /** {@return the most serious reason to abort the transaction; null only if the ledger allows all its records} */
     public @Nullable Refusal refusal() {
         return checks.entrySet().stream()
                 .filter(entry -> entry.getValue() != ClaimCheck.CLEAR)

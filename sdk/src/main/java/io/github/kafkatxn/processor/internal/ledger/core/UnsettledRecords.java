@@ -12,13 +12,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of a lane that another transaction may have committed. Decides which requests the lane sends for them,
- * and when each one is settled. Not thread-safe.
+ * The records of a share group that another transaction may have committed, for example redeliveries. They wait until
+ * the ledger topic shows whether one has, which <i>settles</i> them. This class decides which requests the lane sends
+ * to find that out. Not thread-safe.
  *
- * <p>In each round, the lane reads the {@link #unread} partitions to their end, and looks up the {@link #contested}
- * claims. It then takes the {@link #decided} records. If others are {@linkplain #hasRecordsBelowFloor below the floor},
- * it asks for the start offsets, and takes the {@link #finished} ones. A record waits until the lane
- * {@linkplain #removeIf removes} it.
+ * <p>In each round, the lane reads the {@link #unread} ledger partitions to their end, and looks up whether the
+ * {@link #contested} claims are committed. It then takes the {@link #decided} records. If others are
+ * {@linkplain #hasRecordsBelowFloor below an earlier start offset} of their share partition, it asks for the current
+ * start offsets, and takes the {@link #finished} ones. A record waits until the lane {@linkplain #removeIf removes} it.
  *
  * @param <R> one delivery of a record
  */
@@ -26,17 +27,23 @@ public final class UnsettledRecords<R> {
 
     private record Waiting(TopicPartition input, long offset, long since) {}
 
-    /** The start offset of a partition has stayed below its floor, so the processor must stop. */
+    /**
+     * The start offset of a share partition has stayed below {@code floor}, which it had reached before. So the group's
+     * offsets were reset, and the processor must stop.
+     */
     public record Reset(TopicPartition input, long startOffset, long floor) {}
 
-    /** The records below the floor that the group has finished, or else why the processor must stop. */
+    /**
+     * The waiting records that the start offset of their share partition has passed, so that the group has finished
+     * them. If a reset of the group's offsets was found instead, there are none, and the processor must stop.
+     */
     public record Finished<R>(
             Map<R, Standing> records, @Nullable Reset reset) {}
 
     private final Views views;
     private final Map<R, Waiting> waiting = new LinkedHashMap<>();
 
-    /** The partitions that have new records since they were last read to the end. */
+    /** The input partitions that have got new waiting records since their ledger partition was last read to its end. */
     private final Set<TopicPartition> unread = new LinkedHashSet<>();
 
     private final Map<TopicPartition, ResetDetector> resets = new HashMap<>();
@@ -45,13 +52,16 @@ public final class UnsettledRecords<R> {
         this.views = views;
     }
 
-    /** Adds a record that is in no open transaction of the lane. */
+    /**
+     * Adds a record that must wait until the ledger shows whether it is committed. It must not be in an open
+     * transaction of the lane.
+     */
     public void add(R record, TopicPartition input, long offset, long now) {
         waiting.put(record, new Waiting(input, offset, now));
         unread.add(input);
     }
 
-    /** Forgets records that are settled, or that the member has lost. */
+    /** Forgets records for which the ledger has given its answer, or that the member has lost. */
     public void removeIf(Predicate<R> gone) {
         waiting.keySet().removeIf(gone);
         if (waiting.isEmpty()) {
@@ -68,7 +78,7 @@ public final class UnsettledRecords<R> {
         return Objects.requireNonNull(waiting.get(record)).since();
     }
 
-    /** {@return the partitions that the lane must read to their end} */
+    /** {@return the input partitions whose ledger partitions the lane must read to their end} */
     public Set<TopicPartition> unread() {
         waiting.values().stream()
                 .map(Waiting::input)
@@ -78,12 +88,15 @@ public final class UnsettledRecords<R> {
         return new LinkedHashSet<>(unread);
     }
 
-    /** The lane has read these partitions to an end that the brokers have reported after the last {@link #add}. */
+    /**
+     * The lane has read the ledger of these input partitions to its end. It must have asked for that end after the last
+     * {@link #add}, or it could miss a claim of the new record.
+     */
     public void read(Collection<TopicPartition> inputs) {
         unread.removeAll(Set.copyOf(inputs));
     }
 
-    /** {@return the standing of each record whose partition is read} */
+    /** {@return what the ledger says about each waiting record, if its ledger partition is read to the end} */
     public Map<R, Standing> standings() {
         Map<TopicPartition, Map<R, Waiting>> byInput = new LinkedHashMap<>();
         waiting.forEach((record, place) -> byInput.computeIfAbsent(place.input(), input -> new LinkedHashMap<>())
@@ -97,7 +110,10 @@ public final class UnsettledRecords<R> {
         return standings;
     }
 
-    /** {@return for each input partition, the ledger offset of the first claim whose outcome the lane must look up} */
+    /**
+     * {@return for each input partition, the ledger offset of the first claim that has a waiting record, and is not
+     * known to be committed or aborted} The lane must look that up.
+     */
     public Map<TopicPartition, Long> contested() {
         Map<TopicPartition, Long> contested = new LinkedHashMap<>();
         standings().forEach((record, standing) -> {
@@ -108,7 +124,7 @@ public final class UnsettledRecords<R> {
         return contested;
     }
 
-    /** {@return the records that the ledger alone settles} */
+    /** {@return the records for which the ledger has a final answer: a transaction has committed them, or none has} */
     public Map<R, Standing> decided() {
         Map<R, Standing> decided = standings();
         decided.values()
@@ -120,7 +136,11 @@ public final class UnsettledRecords<R> {
         return standings().values().stream().anyMatch(Standing.BelowFloor.class::isInstance);
     }
 
-    /** Judges the records below the floor by the start offsets that a coordinator has just reported. */
+    /**
+     * Decides about the records below the highest known start offset of their share partition, by the start offsets
+     * that a coordinator has just reported. Either the group has finished them, or its offsets were reset, or they wait
+     * longer.
+     */
     public Finished<R> finished(Map<TopicPartition, Long> startOffsets, long now) {
         Map<R, Standing> finished = new LinkedHashMap<>();
         for (Map.Entry<R, Standing> entry : standings().entrySet()) {

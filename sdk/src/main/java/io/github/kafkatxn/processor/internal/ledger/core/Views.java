@@ -5,8 +5,14 @@ import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** The views of a lane, by input partition. A view can disappear or be replaced between two calls. */
+/**
+ * What a lane has read of the ledger topic, as one {@link LedgerView} for each input partition. A view can disappear or
+ * be replaced between two calls, for example after old claims were deleted.
+ */
 public interface Views {
-    /** Uses the view of a partition, if there is one. Sends no request. */
+    /**
+     * Applies a function to what the lane has read for this input partition. The result is empty if the lane has no
+     * view of it. Sends no request.
+     */
     <T> Optional<T> withView(TopicPartition input, Function<LedgerView, @Nullable T> use);
 }

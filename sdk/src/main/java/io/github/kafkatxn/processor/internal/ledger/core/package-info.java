@@ -2,7 +2,17 @@
  * The decisions of the ledger, which makes a share group exactly-once on brokers without KIP-1289. This package has no
  * thread, lock, clock, client or logger.
  *
- * <p>Partition n of a ledger topic belongs to partition n of one input topic and to one group. The rules are:
+ * <p>The <i>ledger</i> is a topic in which each transaction names its input records. Partition n of a ledger topic
+ * belongs to partition n of one input topic and to one group. Two offsets keep it short:
+ *
+ * <ul>
+ *   <li>The <i>floor</i> is an offset of the input: the highest start offset of the share partition that a lane has
+ *       seen. The group has finished all records below it, so their claims are no longer needed, and may be gone.
+ *   <li>A <i>cut</i> is an offset of the ledger. Each claim before it is aborted, or has only records below the floor.
+ *       So the ledger can be deleted up to there. Each claim names the floor and the cut that its writer knew.
+ * </ul>
+ *
+ * <p>The rules are:
  *
  * <ol>
  *   <li><b>Claim.</b> A transaction writes a {@code Claim} with the offsets of its input records, beside their outputs.
@@ -12,7 +22,8 @@
  *   <li><b>Settle.</b> After any failed or doubtful transaction, the lane looks up each claim with one of its records
  *       with {@code read_committed}. It drops the records of committed claims, and sends the others again. It does not
  *       trust the producer about an abort, because the client can repeat a commit whose response was lost.
- *   <li><b>Never wait with an open claim.</b> Two claims that cross in two partitions would wait for each other.
+ *   <li><b>Never wait with an open claim.</b> If each of two transactions had the earlier claim in one of two
+ *       partitions, they would wait for each other.
  *   <li><b>Accept</b> a record only when a claim with it is committed. Release a record below the floor, when the group
  *       confirms that it is finished.
  *   <li><b>Trim</b> the ledger only at a cut that a claim in it names. A reader decides nothing before it has read a
