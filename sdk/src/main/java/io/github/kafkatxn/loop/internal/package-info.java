@@ -35,9 +35,9 @@
  *   <dt>suspicion
  *   <dd>The {@code SuspectRecords} of a partition: one of them may have made a transaction fail, so they get smaller
  *       transactions of their own.
- *   <dt>verdict
+ *   <dt>known result
  *   <dd>The {@code InlineResult} that a suspected record keeps, so that its transform need not run again.
- *   <dt>turn
+ *   <dt>permit
  *   <dd>The permission of the {@code SharedBackoff} to fetch a failed record again.
  *   <dt>doubt
  *   <dd>A commit that was sent, and not confirmed.

@@ -105,7 +105,7 @@ class PositionsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aPartitionThatFailsLaterOrAfterACommitDoesNotWaitForTheTurnsOfOthers(boolean commits) {
+    void aPartitionThatFailsLaterOrAfterACommitDoesNotWaitForThePermitsOfOthers(boolean commits) {
         heap = 0;
         begin();
         for (int attempt = 0; attempt < 12; attempt++) {
@@ -128,7 +128,7 @@ class PositionsTest {
     }
 
     @Test
-    void aDeserializerThatSucceedsAfterAGapEndsTheTurns() {
+    void aDeserializerThatSucceedsAfterAGapEndsTheWaitForPermits() {
         begin();
         positions.suspectNext(A, BUG, now++);
         positions.suspectNext(B, BUG, now);
@@ -178,7 +178,7 @@ class PositionsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void failedRecordsComeInHalvesAndTakeTurnsWithOthers(boolean ofCode) {
+    void failedRecordsComeInHalvesAndAlternateWithOthers(boolean ofCode) {
         begin();
         poll(A, 0, 4);
         poll(B, 0, 2);
@@ -244,7 +244,7 @@ class PositionsTest {
     }
 
     @Test
-    void partitionsThatMustFetchTheirFailedRecordTakeTurnsUntilOneSucceeds() {
+    void partitionsThatMustFetchTheirFailedRecordNeedPermitsUntilOneSucceeds() {
         heap = 0;
         begin();
         poll(A, 0, 2);
@@ -294,12 +294,12 @@ class PositionsTest {
     /** Each attempt costs a fetch, and is the only way to notice that its partition has recovered. */
     @ParameterizedTest
     @ValueSource(ints = {24, 299})
-    void inALongOutageOnePartitionHasItsTurnEachSecond(int count) {
+    void inALongOutageOnePartitionHasItsPermitEachSecond(int count) {
         var all = failTogether(count);
 
-        assertThat(failEachTurn(10)).hasSizeLessThan(20);
+        assertThat(failWithEachPermit(10)).hasSizeLessThan(20);
 
-        assertThat(failEachTurn(count)).containsExactlyInAnyOrderElementsOf(all);
+        assertThat(failWithEachPermit(count)).containsExactlyInAnyOrderElementsOf(all);
     }
 
     /** Eight partitions fail, and the loop has time for other partitions whenever it makes no attempt. */
@@ -311,23 +311,23 @@ class PositionsTest {
         List<TopicPartition> attempts = new ArrayList<>();
         for (int offset = 0; offset < 12; offset++) {
             commitHealthyRecord(offset);
-            attempts.addAll(failEachTurn(20, fetchMillis, attemptMillis));
+            attempts.addAll(failWithEachPermit(20, fetchMillis, attemptMillis));
         }
 
         assertThat(attempts.size() * attemptMillis).isBetween(60_000L, 150_000L);
     }
 
     @Test
-    void withoutHealthyTrafficEachOf24SlowPartitionsHasATurnWithin30Seconds() {
+    void withoutHealthyTrafficEachOf24SlowPartitionsHasAPermitWithin30Seconds() {
         var all = failTogether(24);
         commitHealthyRecord(0);
-        failEachTurn(40, 0, 1000);
+        failWithEachPermit(40, 0, 1000);
 
-        assertThat(failEachTurn(30, 0, 1000)).containsAll(all);
+        assertThat(failWithEachPermit(30, 0, 1000)).containsAll(all);
     }
 
     @Test
-    void aTurnFollowsFiveSecondsAfterACallThatHasTimedOutAfterTwenty() {
+    void aPermitFollowsFiveSecondsAfterACallThatHasTimedOutAfterTwenty() {
         failTogether(1);
         now += MINUTE;
         commitHealthyRecord(0);
@@ -342,11 +342,11 @@ class PositionsTest {
     }
 
     @Test
-    void eachOf24PartitionsHasATurnWithin30SecondsThoughItsFetchTakesTime() {
+    void eachOf24PartitionsHasAPermitWithin30SecondsThoughItsFetchTakesTime() {
         var all = failTogether(24);
-        failEachTurn(10);
+        failWithEachPermit(10);
 
-        assertThat(failEachTurn(30, 500, 50)).containsAll(all);
+        assertThat(failWithEachPermit(30, 500, 50)).containsAll(all);
     }
 
     @Test
@@ -364,7 +364,7 @@ class PositionsTest {
     }
 
     @Test
-    void slowFailuresOfARecordInMemoryDoNotPutOffTheTurnsOfOthers() {
+    void slowFailuresOfARecordInMemoryDoNotPutOffThePermitsOfOthers() {
         failTogether(2);
         now += MINUTE;
         assertThat(List.of(isRead(A), isRead(B))).containsExactly(true, false);
@@ -446,7 +446,7 @@ class PositionsTest {
     }
 
     @Test
-    void anExpiredRecordThatIsNotInMemoryDoesNotWaitForItsTurn() {
+    void anExpiredRecordThatIsNotInMemoryDoesNotWaitForItsPermit() {
         begin();
         positions.suspectNext(A, TIMEOUT, now);
 
@@ -547,8 +547,8 @@ class PositionsTest {
         positions.committed(positions.offsets(), now);
     }
 
-    /** Makes one attempt after each poll, as a loop does. The record arrives some time after its turn has begun. */
-    private List<TopicPartition> failEachTurn(int seconds, long fetchMillis, long attemptMillis) {
+    /** Makes one attempt after each poll, as a loop does. The record arrives some time after its permit. */
+    private List<TopicPartition> failWithEachPermit(int seconds, long fetchMillis, long attemptMillis) {
         List<TopicPartition> attempts = new ArrayList<>();
         Map<TopicPartition, Long> arrivals = new LinkedHashMap<>();
         long end = now + seconds * 1_000L * MILLI;
@@ -570,16 +570,16 @@ class PositionsTest {
         return attempts;
     }
 
-    private List<TopicPartition> failEachTurn(int seconds) {
-        List<TopicPartition> turns = new ArrayList<>();
+    private List<TopicPartition> failWithEachPermit(int seconds) {
+        List<TopicPartition> permits = new ArrayList<>();
         for (int step = 0; step < 4 * seconds; step++, now += 250 * MILLI) {
             positions.prepare(consumer, false, now);
             for (var position : positions.where(each -> !each.isPaused())) {
-                turns.add(position.partition);
+                permits.add(position.partition);
                 positions.suspectNext(position.partition, BUG, now);
             }
         }
-        return turns;
+        return permits;
     }
 
     private void failFirst() {

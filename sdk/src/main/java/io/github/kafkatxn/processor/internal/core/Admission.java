@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which records of one poll the lane buffers, and where the consumer continues. Each record is buffered,
- * skipped, or left for a later poll, as its {@link Ruling} says.
+ * skipped, or left for a later poll, as its {@link AdmissionDecision} says.
  *
  * <p>{@link Reading#admission} creates it, and {@link InputView#admit} applies it. In between it uses no shared state,
  * so the polling thread examines the records without a lock.
@@ -66,7 +66,7 @@ public final class Admission {
     }
 
     /** Asks {@code rule} about each record in order. Stops at the first record at which the partition must wait. */
-    public Admitted add(Polled polled, Function<ConsumerRecord<byte[], byte[]>, Ruling> rule) {
+    public Admitted add(Polled polled, Function<ConsumerRecord<byte[], byte[]>, AdmissionDecision> rule) {
         // The consumer has no valid position here, so drop the records; a seek follows. For example, the poll that
         // assigns a partition can return records before the lane knows the topic id. Their offsets may belong to a
         // deleted topic of the same name.
@@ -78,13 +78,13 @@ public final class Admission {
         int decided = 0;
         for (; decided < polled.complete; decided++) {
             ConsumerRecord<byte[], byte[]> record = polled.records.get(decided);
-            Ruling ruling = rule.apply(record);
-            if (ruling instanceof Ruling.Misplaced misplaced) {
-                ruling = releaseOrHold(polled.queue, record, misplaced.problem());
+            AdmissionDecision decision = rule.apply(record);
+            if (decision instanceof AdmissionDecision.Misplaced misplaced) {
+                decision = releaseOrHold(polled.queue, record, misplaced.problem());
             }
-            if (ruling instanceof Ruling.Take take) {
+            if (decision instanceof AdmissionDecision.Take take) {
                 taken.add(new BufferedRecord(polled.queue, record, take.origin()));
-            } else if (ruling instanceof Ruling.Wait wait) {
+            } else if (decision instanceof AdmissionDecision.Wait wait) {
                 hold = new Hold(wait.reason(), now, wait.detail());
                 break;
             }
@@ -95,10 +95,11 @@ public final class Admission {
         return admitted;
     }
 
-    private Ruling releaseOrHold(PartitionQueue queue, ConsumerRecord<byte[], byte[]> record, String problem) {
+    private AdmissionDecision releaseOrHold(
+            PartitionQueue queue, ConsumerRecord<byte[], byte[]> record, String problem) {
         return released.getOrDefault(queue, -1L) == record.offset()
-                ? new Ruling.Take(new RetryOrigin(record, 0, problem, null, false))
-                : new Ruling.Wait(WaitReason.MISPLACED_RECORD, problem);
+                ? new AdmissionDecision.Take(new RetryOrigin(record, 0, problem, null, false))
+                : new AdmissionDecision.Wait(WaitReason.MISPLACED_RECORD, problem);
     }
 
     private static OffsetAndMetadata positionOf(ConsumerRecord<?, ?> record) {

@@ -21,6 +21,6 @@ public record CoreSettings(
         Duration transactionTimeout,
         Duration callTimeout,
         Duration giveUpAfter,
-        Places places,
+        RetryRoute retryRoute,
         int maxDeadLettersInARow,
         boolean countsMoves) {}

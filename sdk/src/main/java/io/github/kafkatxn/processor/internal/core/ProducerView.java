@@ -168,7 +168,7 @@ public final class ProducerView extends CoreView {
      * A transaction has its outputs and its offsets, and its commit begins. A poll that has waited for this can start.
      */
     void commitBegins() {
-        core.trickle.commitBegins();
+        core.lowTraffic.commitBegins();
         core.changes++;
     }
 

@@ -1,7 +1,7 @@
 package io.github.kafkatxn.processor.internal.core;
 
 /** Where a record is on its way from the poll to the commit. */
-enum RecordState implements State<RecordState> {
+enum RecordState implements CheckedState<RecordState> {
     /** Waits for a worker. */
     WAITING,
     /** Waits for another record with the same key. */

@@ -3,7 +3,7 @@ package io.github.kafkatxn.processor.internal.core;
 /**
  * The state of one of the two producers of a lane. They take turns: one gets the new outputs, while the other commits.
  */
-enum TurnState implements State<TurnState> {
+enum TurnState implements CheckedState<TurnState> {
     /** Has no transaction. */
     IDLE,
     /** Has an open transaction, and is the producer that gets the new outputs. */

@@ -55,7 +55,7 @@ final class AcquiredRecords {
     /**
      * Records with few deliveries left. They may have crashed other members, so this lane processes them one at a time.
      */
-    private final AloneQueue deliveredOften = new AloneQueue();
+    private final OneByOneQueue deliveredOften = new OneByOneQueue();
 
     /**
      * Records that wait for the dead letters of their poll. A crash could use up the last delivery of such a letter.

@@ -3,9 +3,9 @@ package io.github.kafkatxn.processor.internal.input;
 import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.processor.internal.cluster.DeletedTopicSweep;
 import io.github.kafkatxn.processor.internal.core.Admission;
+import io.github.kafkatxn.processor.internal.core.AdmissionDecision;
 import io.github.kafkatxn.processor.internal.core.Hold;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
-import io.github.kafkatxn.processor.internal.core.Ruling;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.MovedRecord;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
@@ -50,12 +50,12 @@ final class MatchedRecords {
         }
     }
 
-    private Ruling rule(PartitionQueue queue, ConsumerRecord<byte[], byte[]> record) {
+    private AdmissionDecision rule(PartitionQueue queue, ConsumerRecord<byte[], byte[]> record) {
         MovedRecord moved = MovedRecord.of(record);
         if (moved != null && moved.isOwn(lane.settings)) {
-            return new Ruling.Misplaced(describe(moved));
+            return new AdmissionDecision.Misplaced(describe(moved));
         }
-        return moved == null || isInput(queue, record, moved) ? Ruling.INPUT : Ruling.SKIP;
+        return moved == null || isInput(queue, record, moved) ? AdmissionDecision.INPUT : AdmissionDecision.SKIP;
     }
 
     private static String describe(MovedRecord moved) {

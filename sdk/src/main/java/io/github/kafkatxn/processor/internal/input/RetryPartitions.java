@@ -4,9 +4,9 @@ import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.processor.WaitReason;
 import io.github.kafkatxn.processor.internal.cluster.FormerGroupQueries;
 import io.github.kafkatxn.processor.internal.core.Admission;
+import io.github.kafkatxn.processor.internal.core.AdmissionDecision;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;
-import io.github.kafkatxn.processor.internal.core.Ruling;
 import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
 import io.github.kafkatxn.processor.internal.rules.RetryOwnership;
 import io.github.kafkatxn.processor.internal.rules.RetryOwnership.Ask;
@@ -88,22 +88,22 @@ final class RetryPartitions {
         }
     }
 
-    private Ruling rule(PartitionQueue queue, ConsumerRecord<byte[], byte[]> record, Decision decision) {
+    private AdmissionDecision rule(PartitionQueue queue, ConsumerRecord<byte[], byte[]> record, Decision decision) {
         if (decision instanceof Ask ask) {
             Inherited partition = inherited.computeIfAbsent(queue, key -> new Inherited());
             partition.named.add(ask.retry().group());
             partition.question = ask;
-            return new Ruling.Wait(
+            return new AdmissionDecision.Wait(
                     WaitReason.FORMER_GROUP, "The former group " + ask.retry().group() + " may process this record");
         }
         if (decision instanceof Skip) {
-            return Ruling.SKIP;
+            return AdmissionDecision.SKIP;
         }
         RetryOrigin origin = RetryRecords.origin(lane, record, decision);
         if (decision instanceof NotRead notRead) {
             warnAbout(new BufferedRecord(queue, record, origin), notRead);
         }
-        return new Ruling.Take(origin);
+        return new AdmissionDecision.Take(origin);
     }
 
     private void warnAbout(BufferedRecord record, NotRead notRead) {

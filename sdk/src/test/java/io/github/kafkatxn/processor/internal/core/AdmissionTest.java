@@ -12,7 +12,7 @@ import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 
 class AdmissionTest extends CoreFixture {
-    private static final Ruling MISPLACED = new Ruling.Misplaced("a replay");
+    private static final AdmissionDecision MISPLACED = new AdmissionDecision.Misplaced("a replay");
 
     private final PartitionQueue queue = new PartitionQueue(
             new TopicPartition("in", 0), Uuid.ONE_UUID, PartitionRules.ofRecords(TransformOrder.KEY));
@@ -26,7 +26,7 @@ class AdmissionTest extends CoreFixture {
     void aPauseDuringAPollKeepsItsRecords() {
         core.status().setPaused("in", true, now);
 
-        admit(Ruling.INPUT, Ruling.INPUT);
+        admit(AdmissionDecision.INPUT, AdmissionDecision.INPUT);
 
         assertThat(transformAll()).isEmpty();
         core.status().setPaused("in", false, now);
@@ -35,7 +35,8 @@ class AdmissionTest extends CoreFixture {
 
     @Test
     void theCommitPassesSkippedRecordsAndEndsBeforeAMisplacedOne() {
-        assertThat(admit(Ruling.INPUT, Ruling.SKIP, MISPLACED, Ruling.INPUT).skipped())
+        assertThat(admit(AdmissionDecision.INPUT, AdmissionDecision.SKIP, MISPLACED, AdmissionDecision.INPUT)
+                        .skipped())
                 .isOne();
 
         assertThat(transformAll()).hasSize(1);
@@ -57,15 +58,15 @@ class AdmissionTest extends CoreFixture {
                 .containsExactly(0L);
     }
 
-    /** A poll returns one record for each ruling, from offset 0 on. */
-    private Admission.Admitted admit(Ruling... rulings) {
-        var records = IntStream.range(0, rulings.length)
+    /** A poll returns one record for each decision, from offset 0 on. */
+    private Admission.Admitted admit(AdmissionDecision... decisions) {
+        var records = IntStream.range(0, decisions.length)
                 .mapToObj(offset -> new ConsumerRecord<byte[], byte[]>("in", 0, offset, null, null))
                 .toList();
         Admission admission = reading.admission(now);
         Admission.Admitted admitted = admission.add(
-                new Admission.Polled(queue, records, rulings.length, new OffsetAndMetadata(rulings.length)),
-                record -> rulings[(int) record.offset()]);
+                new Admission.Polled(queue, records, decisions.length, new OffsetAndMetadata(decisions.length)),
+                record -> decisions[(int) record.offset()]);
         core.input().admit(admission, now);
         return admitted;
     }

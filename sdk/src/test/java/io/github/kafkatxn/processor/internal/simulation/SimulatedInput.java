@@ -1,11 +1,11 @@
 package io.github.kafkatxn.processor.internal.simulation;
 
 import io.github.kafkatxn.processor.internal.core.Admission;
+import io.github.kafkatxn.processor.internal.core.AdmissionDecision;
 import io.github.kafkatxn.processor.internal.core.BufferedRecord;
 import io.github.kafkatxn.processor.internal.core.LaneCore;
 import io.github.kafkatxn.processor.internal.core.Reading;
 import io.github.kafkatxn.processor.internal.core.Result;
-import io.github.kafkatxn.processor.internal.core.Ruling;
 import io.github.kafkatxn.processor.internal.rules.AbandonedTransactions;
 import io.github.kafkatxn.processor.internal.simulation.Ledger.Assignment;
 import io.github.kafkatxn.processor.internal.simulation.ModelBroker.Entry;
@@ -194,11 +194,13 @@ record SimulatedInput(World world, ModelCluster cluster, LaneCore core, Ledger l
         return new Admission.Polled(assignment.queue, records, complete, new OffsetAndMetadata(to));
     }
 
-    private static Ruling rule(Entry entry) {
+    private static AdmissionDecision rule(Entry entry) {
         if (entry == null) {
-            return Ruling.SKIP;
+            return AdmissionDecision.SKIP;
         }
-        return entry.isMisplaced ? new Ruling.Misplaced("misplaced") : new Ruling.Take(entry.origin());
+        return entry.isMisplaced
+                ? new AdmissionDecision.Misplaced("misplaced")
+                : new AdmissionDecision.Take(entry.origin());
     }
 
     private void acquire(ModelBroker.Log log) {

@@ -4,7 +4,7 @@ import io.github.kafkatxn.internal.group.OffsetRenewal;
 import io.github.kafkatxn.processor.TransformOrder;
 import io.github.kafkatxn.processor.internal.core.CoreSettings;
 import io.github.kafkatxn.processor.internal.core.PartitionRules;
-import io.github.kafkatxn.processor.internal.core.Places;
+import io.github.kafkatxn.processor.internal.core.RetryRoute;
 import io.github.kafkatxn.processor.internal.rules.RateLimit;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -109,7 +109,7 @@ final class World {
                 Duration.ofSeconds(10),
                 Duration.ofSeconds(5),
                 Duration.ofDays(365),
-                new Places(List.copyOf(retryTopics.keySet())),
+                new RetryRoute(List.copyOf(retryTopics.keySet())),
                 oneOf(limits),
                 chance(50));
     }

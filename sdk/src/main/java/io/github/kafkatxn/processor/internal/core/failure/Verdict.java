@@ -33,7 +33,9 @@ public sealed interface Verdict {
         }
     }
 
-    /** The record gets no further attempt now. {@code Places} chooses its retry topic, or makes it a dead letter. */
+    /**
+     * The record gets no further attempt now. {@code RetryRoute} chooses its retry topic, or makes it a dead letter.
+     */
     record GiveUp(int failedAttempts, Reason reason, Throwable cause) implements Verdict {
         public enum Reason {
             /** The record has used its attempts. A later one may succeed, so it can go to a retry topic. */

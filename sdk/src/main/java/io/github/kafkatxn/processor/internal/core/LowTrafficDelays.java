@@ -7,7 +7,7 @@ import java.time.Duration;
  * and the wake-ups of their threads then cost more than the records themselves. Those records must wait for the end of
  * a transaction anyway.
  */
-final class Trickle {
+final class LowTrafficDelays {
     /**
      * Traffic counts as low while the buffered records and outputs have at most this many bytes. With more, the lane
      * fetches and sends as early as it can.
@@ -25,7 +25,7 @@ final class Trickle {
     private final AcquisitionSize acquisitions;
     private long pollAt = Times.AT_ONCE;
 
-    Trickle(CoreSettings settings, MemoryBudget memory, Scheduler scheduler, AcquisitionSize acquisitions) {
+    LowTrafficDelays(CoreSettings settings, MemoryBudget memory, Scheduler scheduler, AcquisitionSize acquisitions) {
         this.adapts = settings.adaptsInterval();
         this.memory = memory;
         this.scheduler = scheduler;

@@ -1,7 +1,7 @@
 package io.github.kafkatxn.processor.internal.core;
 
 /** An enum of states with a table of legal moves. */
-interface State<S extends State<S>> {
+interface CheckedState<S extends CheckedState<S>> {
     boolean allows(S next);
 
     /**

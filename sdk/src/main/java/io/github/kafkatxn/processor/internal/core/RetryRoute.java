@@ -8,7 +8,7 @@ import java.util.List;
  * Decides where a record goes that has used its attempts: to the retry topics in their order, and then to the
  * dead-letter topic. It has no state, so any thread can ask.
  */
-public record Places(List<String> retryTopics) {
+public record RetryRoute(List<String> retryTopics) {
     /**
      * {@return the next retry topic of a record, or its dead letter} That is the topic after the one from which it was
      * read, or after the one for which it was too large. An unreadable or rejected record becomes a dead letter at

@@ -8,27 +8,27 @@ import org.jspecify.annotations.Nullable;
  * What the lane does with a polled record: process it, skip it, or stop the partition at it. The topic and the headers
  * of the record decide.
  */
-public sealed interface Ruling {
-    Ruling INPUT = new Take(null);
-    Ruling SKIP = new Skip();
+public sealed interface AdmissionDecision {
+    AdmissionDecision INPUT = new Take(null);
+    AdmissionDecision SKIP = new Skip();
 
     /** The lane buffers and processes the record. The origin is null for an ordinary input. */
-    record Take(@Nullable RetryOrigin origin) implements Ruling {}
+    record Take(@Nullable RetryOrigin origin) implements AdmissionDecision {}
 
     /**
      * The lane ignores the record like one of an aborted transaction: it is not transformed, and the offset passes it.
      */
-    record Skip() implements Ruling {}
+    record Skip() implements AdmissionDecision {}
 
     /**
      * The partition stops at this record until {@link Reading#release}, for example while another group may still
      * process it.
      */
-    record Wait(WaitReason reason, String detail) implements Ruling {}
+    record Wait(WaitReason reason, String detail) implements AdmissionDecision {}
 
     /**
      * The record is no input, but for example the group's own dead letter. The partition stops at it until an operator
      * asks to make it a dead letter.
      */
-    record Misplaced(String problem) implements Ruling {}
+    record Misplaced(String problem) implements AdmissionDecision {}
 }

@@ -12,7 +12,7 @@ import java.util.Set;
  * arrival: the ledger delays the records that the crashed member had claimed, and a poll returns its partitions in any
  * order.
  */
-final class AloneQueue {
+final class OneByOneQueue {
     private static final Comparator<BufferedRecord> BY_POSITION = Comparator.comparing(
                     (BufferedRecord record) -> record.input.topic())
             .thenComparingInt(record -> record.input.partition())

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A few records need few requests, and many records wait for nothing. */
-class TrickleTest extends CoreFixture {
+class LowTrafficDelaysTest extends CoreFixture {
     private static final CommitRules RULES = new CommitRules(CommitRules.Evidence.OFFSETS, 0, null);
 
     private final PartitionQueue queue = assign();
