@@ -180,7 +180,32 @@ class ProducerRecipesTest {
             assertThat(commitPayment(producer)).isInstanceOf(TxnResult.InvalidConfiguration.class);
 
             kafka.faults().on(ApiKey.END_TXN).answerWith(Errors.PRODUCER_FENCED);
-            assertThat(commitPayment(producer)).isInstanceOf(TxnResult.ApplicationRecoverable.class);
+            var fenced = commitPayment(producer);
+            assertThat(fenced).isInstanceOf(TxnResult.ApplicationRecoverable.class);
+            assertThat(fenced.error().orElseThrow().inDoubt()).isTrue();
+        }
+    }
+
+    @Test
+    @WithKafka
+    void aLastingErrorOfMetadataIsRefreshRetriable(ReferenceCluster kafka) {
+        kafka.createTopics("payments");
+        try (var producer = ready(settings(kafka).callTimeout(Duration.ofSeconds(1)))) {
+            var fault = kafka.faults()
+                    .on(ApiKey.METADATA)
+                    .topic("payments")
+                    .everyTime()
+                    .answerWith(Errors.LEADER_NOT_AVAILABLE);
+
+            // A call that ends before the first response is only Retriable.
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThat(producer.partitionsFor("payments"))
+                            .isInstanceOf(TxnResult.RefreshRetriable.class));
+
+            fault.remove();
+            assertThat(TxnResult.repeat(() -> producer.partitionsFor("payments"), () -> true)
+                            .orElseThrow())
+                    .hasSize(1);
         }
     }
 
