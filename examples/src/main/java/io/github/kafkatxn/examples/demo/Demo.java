@@ -53,7 +53,7 @@ public final class Demo {
         this.rows = rows;
         this.out = out;
         this.err = err;
-        this.console = new Console(out);
+        this.console = new Console(out, Console.isTerminal(out));
         this.resources = new Resources((arguments.share() ? "row-workers-" : "rows-to-events-")
                 + UUID.randomUUID().toString().substring(0, 8));
         this.logs = ChildJvm.buildFolder().resolve("demo").resolve(resources.run());
@@ -66,7 +66,7 @@ public final class Demo {
      */
     public int run() {
         try (ShutdownHook hook = new ShutdownHook(signal)) {
-            try {
+            try (console) {
                 Files.createDirectories(logs);
                 runOnCluster();
             } catch (DemoFailure
@@ -77,8 +77,6 @@ public final class Demo {
                     | IOException e) {
                 err.println("FAILED: " + (hook.isRunning() ? "the JVM was stopped before the end" : message(e)));
                 err.println("Logs of the instances: " + logs);
-            } finally {
-                console.close();
             }
             return sent > 0 && printResult() ? 0 : 1;
         }
@@ -154,7 +152,7 @@ public final class Demo {
     }
 
     private void process(RowProducer producer, Optional<StartedKafka> kafka, DeadLetters letters) {
-        console.everySecond(() -> "sent " + producer.sent() + ", committed " + (outputs.different() - outputs.dead())
+        console.follow(() -> "sent " + producer.sent() + ", committed " + (outputs.different() - outputs.dead())
                 + ", dead-lettered " + outputs.dead());
         DemoFaults faults = new DemoFaults(kafka, resources.group(), instances, producer, outputs, signal, console);
         try {
