@@ -17,6 +17,39 @@ class MainTest {
         assertThat(out.toString(StandardCharsets.UTF_8)).contains("--bootstrap-servers", "Exit status");
     }
 
+    /** Each scene checks its own results. */
+    @Test
+    void theTourShowsFourKipsOnOneScreenWithoutALog() {
+        PrintStream original = System.err;
+        PrintStream log = print(err);
+        System.setErr(log);
+        try {
+            assertThat(run("kips")).as("%s%s", out, err).isZero();
+            assertThat(System.err).as("the log after the tour").isSameAs(log);
+        } finally {
+            System.setErr(original);
+        }
+
+        String printed = out.toString(StandardCharsets.UTF_8);
+        assertThat(printed)
+                .containsSubsequence(
+                        "KIP-1050",
+                        "[A, B, C]",
+                        "KIP-1319",
+                        "v6",
+                        "v5",
+                        "KIP-1289",
+                        "abort",
+                        "commit",
+                        "KIP-1228",
+                        "v1",
+                        "v2");
+        assertThat(printed.lines())
+                .hasSizeLessThan(30)
+                .allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(100));
+        assertThat(err.toString(StandardCharsets.UTF_8)).isEmpty();
+    }
+
     @Test
     void wrongArgumentsAreNamedWithStatusTwo() {
         assertThat(run("--brokers", "4")).isEqualTo(2);

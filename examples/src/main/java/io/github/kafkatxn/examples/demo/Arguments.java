@@ -16,10 +16,11 @@ import picocli.CommandLine.TypeConversionException;
 /** The arguments of the demo. */
 @Command(
         header = "Runs an exactly-once application in several processes, makes processes and brokers fail, and counts"
-                + " the outputs.%n",
+                + " the outputs. Without arguments, a tour of the four KIPs comes first.%n",
         synopsisHeading = "",
-        customSynopsis = "mvn -q -pl examples -am compile exec:java [-Dexec.args=\"[loop|share] OPTIONS\"]%n",
-        footer = "%nExit status: 0 if every row came out as guaranteed, 1 if not, 2 if an argument is wrong.",
+        customSynopsis =
+                "mvn -q -pl examples -am compile exec:java [-Dexec.args=kips | -Dexec.args=\"[loop|share] OPTIONS\"]%n",
+        footer = "%nExit status: 0 if every result was as guaranteed, 1 if not, 2 if an argument is wrong.",
         sortOptions = false,
         usageHelpWidth = 120)
 public final class Arguments {
@@ -35,8 +36,9 @@ public final class Arguments {
 
     @Parameters(
             arity = "0..1",
-            paramLabel = "loop|share",
+            paramLabel = "kips|loop|share",
             description = {
+                "kips: run only the tour of the four KIPs. It takes no options",
                 "loop: use a RecordLoop instead of a processor. Its broken version has a wrong serde",
                 "share: use a share group (KIP-932), in which three instances share two partitions. They use KIP-1289 on"
                         + " the reference cluster, and a ledger topic on other brokers"
@@ -91,6 +93,8 @@ public final class Arguments {
             description = "print this text")
     private boolean help;
 
+    private boolean withoutArguments;
+
     private Arguments() {}
 
     /** {@return the output of {@code --help}} */
@@ -107,6 +111,7 @@ public final class Arguments {
      */
     public static Arguments parse(String... args) {
         Arguments parsed = new Arguments();
+        parsed.withoutArguments = args.length == 0;
         try {
             parsed.check(new CommandLine(parsed)
                     .setExpandAtFiles(false)
@@ -122,10 +127,11 @@ public final class Arguments {
     private void check(ParseResult given) {
         if (application != null) {
             require(
-                    List.of("loop", "share").contains(application)
+                    List.of("kips", "loop", "share").contains(application)
                             && given.originalArgs().indexOf(application) == 0,
                     "unknown argument " + application);
         }
+        require(!onlyTour() || help || given.matchedOptions().isEmpty(), "kips takes no options");
         requireRange("--rate", rate, 100, 100_000);
         requireRange("--seconds", seconds, 0, 600);
         requireRange("--brokers", brokers, 1, 3);
@@ -171,6 +177,16 @@ public final class Arguments {
     /** {@return whether to print {@link #usage()} only} */
     public boolean help() {
         return help;
+    }
+
+    /** {@return whether the demo begins with the tour of the four KIPs} */
+    public boolean tour() {
+        return withoutArguments || onlyTour();
+    }
+
+    /** {@return whether the demo ends after the tour} */
+    public boolean onlyTour() {
+        return "kips".equals(application);
     }
 
     /** {@return the file with the rows, if one was given} */

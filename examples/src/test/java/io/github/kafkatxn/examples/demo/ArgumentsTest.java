@@ -22,6 +22,23 @@ class ArgumentsTest {
     }
 
     @Test
+    void theTourRunsWithoutArgumentsOrAlone() {
+        assertThat(Arguments.parse().tour()).isTrue();
+        assertThat(Arguments.parse().onlyTour()).isFalse();
+        assertThat(Arguments.parse("kips").tour()).isTrue();
+        assertThat(Arguments.parse("kips").onlyTour()).isTrue();
+        assertThat(Arguments.parse("kips", "--help").help()).isTrue();
+        rejected("kips takes no options", "kips", "--kafka=apache");
+    }
+
+    @Test
+    void anyOtherArgumentSkipsTheTour() {
+        assertThat(Arguments.parse("loop").tour()).isFalse();
+        assertThat(Arguments.parse("share").tour()).isFalse();
+        assertThat(Arguments.parse("--seconds=5").tour()).isFalse();
+    }
+
+    @Test
     void shareComesFirstAndTakesTheSameOptions() {
         Arguments arguments = Arguments.parse("share", "--kafka=apache", "--seconds", "0");
         assertThat(arguments.mode()).isEqualTo(Mode.SHARE_GROUP_WITH_LEDGER);

@@ -1,0 +1,8 @@
+/**
+ * The first part of the demo: one scene for each of the four KIPs. A scene needs no other file of this package. To use
+ * one in a test, copy its file and call {@code run(System.out)}.
+ */
+@NullMarked
+package io.github.kafkatxn.examples.tour;
+
+import org.jspecify.annotations.NullMarked;
