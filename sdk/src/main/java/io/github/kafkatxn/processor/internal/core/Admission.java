@@ -33,7 +33,7 @@ public final class Admission {
             @Nullable OffsetAndMetadata next) {}
 
     /**
-     * What the lane does with the polled records of one partition: it buffers {@code records}, and has dropped
+     * The decision for the polled records of one partition: the lane buffers {@code records}, and has dropped
      * {@code skipped} others.
      *
      * @param rewindTo the first record that the consumer must return again, or null

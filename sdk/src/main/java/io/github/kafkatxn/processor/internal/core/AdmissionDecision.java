@@ -5,8 +5,8 @@ import io.github.kafkatxn.processor.internal.core.failure.RetryOrigin;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the lane does with a polled record: process it, skip it, or stop the partition at it. The topic and the headers
- * of the record decide.
+ * The lane's decision about a polled record: process it, skip it, or stop the partition at it. The topic and the
+ * headers of the record decide.
  */
 public sealed interface AdmissionDecision {
     AdmissionDecision INPUT = new Take(null);

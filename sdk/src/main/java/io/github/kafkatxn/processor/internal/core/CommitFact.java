@@ -8,7 +8,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** What a producer reports after it has carried out a {@link CommitStep}, such as a commit or an abort. */
+/** The result that a producer reports after it has carried out a {@link CommitStep}, such as a commit or an abort. */
 public sealed interface CommitFact {
     CommitFact DONE = new Done();
 

@@ -1,6 +1,6 @@
 package io.github.kafkatxn.processor.internal.core;
 
-/** What a lane has found out about a commit that was not confirmed at once. */
+/** The result of a commit that the coordinator has not confirmed at once, as far as the lane could find it out. */
 public enum CommitOutcome {
     /** The coordinator has confirmed a repeated commit. */
     COMMITTED_ON_RETRY,

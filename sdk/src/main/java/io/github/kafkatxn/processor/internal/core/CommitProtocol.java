@@ -144,7 +144,7 @@ public final class CommitProtocol {
         };
     }
 
-    // The way to a commit
+    // The steps from the last flush to a successful commit
 
     private CommitStep flushed(Flushed flushed) {
         flushBegan = flushed.began();

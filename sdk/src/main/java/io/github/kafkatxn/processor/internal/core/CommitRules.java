@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public record CommitRules(
         Evidence evidence, int lane, @Nullable String instanceName) {
 
-    /** What shows afterwards whether a transaction was committed. */
+    /** The data from which the lane can learn afterwards whether a transaction was committed. */
     public enum Evidence {
         /** The committed offsets of a consumer group. */
         OFFSETS,

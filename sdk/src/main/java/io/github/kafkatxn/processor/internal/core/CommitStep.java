@@ -12,9 +12,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a producer must do next to end its transaction, after it has sent the outputs. The producer answers each step
- * with a {@link CommitFact}. If a step has a {@code reason}, that error has made the step necessary. It is marked as in
- * doubt only if the transaction may have been committed.
+ * The next step with which a producer ends its transaction, after it has sent the outputs. The producer answers each
+ * step with a {@link CommitFact}. If a step has a {@code reason}, that error has made the step necessary. It is marked
+ * as in doubt only if the transaction may have been committed.
  */
 public sealed interface CommitStep {
 

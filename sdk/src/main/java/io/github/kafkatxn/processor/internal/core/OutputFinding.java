@@ -3,7 +3,7 @@ package io.github.kafkatxn.processor.internal.core;
 import io.github.kafkatxn.processor.internal.core.failure.Fate;
 import java.util.List;
 
-/** What an operator must learn about the outputs of a failed transaction. */
+/** A problem with the outputs of a failed transaction, which the lane logs for the operator. */
 public sealed interface OutputFinding {
     /**
      * A dead letter, or a record for a retry topic, is too large for its topic. The lane tries another compression or

@@ -79,7 +79,7 @@ final class OutputInquiry {
         this.cause = cause;
     }
 
-    /** {@return the next step, or null at the end} */
+    /** {@return the next step of the producer, given the result of its last one; null when the search has ended} */
     @Nullable
     CommitStep next(CommitFact fact, long now) {
         return switch (stage) {

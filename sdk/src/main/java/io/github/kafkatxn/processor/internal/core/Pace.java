@@ -27,8 +27,8 @@ public final class Pace {
     private static final int COMMITS_TO_BE_DISTANT = 8;
 
     /**
-     * Why a transaction has failed, if no single record is known to be the cause. Each constant also has the remedies
-     * of those before it.
+     * Why a transaction has failed, if no single record is known to be the cause. Each one makes the next transactions
+     * small, and the later constants add further remedies.
      */
     public enum Symptom {
         /**

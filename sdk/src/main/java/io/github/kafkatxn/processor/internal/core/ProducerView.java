@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What the two producers of a lane, 0 and 1, ask its state and report to it. They take turns: the one that <i>has the
- * turn</i> gets the new outputs, while the other one commits. A {@link CommitProtocol} ends each transaction, and only
- * it calls the methods that are not public.
+ * The access of a lane's two producers, 0 and 1, to its state. They take turns: the one that <i>has the turn</i> gets
+ * the new outputs, while the other one commits. A {@link CommitProtocol} ends each transaction, and only it calls the
+ * methods that are not public.
  */
 public final class ProducerView extends CoreView {
     /**

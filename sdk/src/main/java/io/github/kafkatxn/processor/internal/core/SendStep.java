@@ -2,9 +2,7 @@ package io.github.kafkatxn.processor.internal.core;
 
 import java.util.List;
 
-/**
- * What the producer that is collecting outputs must do next. Only one of a lane's two producers does that at a time.
- */
+/** The next step of the producer that is collecting outputs. Only one of a lane's two producers collects at a time. */
 public sealed interface SendStep {
     /** Send all outputs of these records, in order. With {@code flushEach}, flush after each record. */
     record Send(List<BufferedRecord> records, boolean flushEach) implements SendStep {}
@@ -17,12 +15,12 @@ public sealed interface SendStep {
 
     /**
      * The transaction takes no more records. Send its offsets while the last outputs are still in flight, which saves a
-     * round trip. Then flush, wait for the previous transaction, and go on to the commit.
+     * round trip. Then flush, wait for the previous transaction, and continue with the commit.
      */
     record Offsets() implements SendStep {}
 
     /**
-     * The transaction takes no more records. Flush, and go on to its commit or abort, as {@link CommitProtocol}
+     * The transaction takes no more records. Flush, and continue with its commit or abort, as {@link CommitProtocol}
      * decides.
      */
     record End() implements SendStep {}

@@ -10,8 +10,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the workers ask the state of their lane, and report to it. A worker gets its records from {@link #nextTask}, and
- * must end each task with one call, such as {@link #transformed}, {@link #failed} or {@link #abandon}.
+ * The workers' access to the state of their lane. A worker gets its records from {@link #nextTask}, and must end each
+ * task with one call, such as {@link #transformed}, {@link #failed} or {@link #abandon}.
  */
 public final class WorkerView extends CoreView {
     /**

@@ -2,7 +2,7 @@ package io.github.kafkatxn.processor.internal.core.failure;
 
 import io.github.kafkatxn.processor.StopReason;
 
-/** What happens to a record after a failed attempt. The worker's task has ended, except with {@link Leaves}. */
+/** The consequence of a failed attempt for its record. The worker's task has ended, except with {@link Leaves}. */
 public sealed interface Consequence {
     /** The record gets another attempt, from this lane or from the next owner of its partition. */
     record Retries() implements Consequence {}

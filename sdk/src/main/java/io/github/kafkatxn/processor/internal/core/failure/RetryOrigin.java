@@ -4,7 +4,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the headers of a record in a retry topic or the replay topic say: where it first came from, and when it is due.
+ * Says where a record in a retry topic or the replay topic first came from, and when it is due. Its headers have that.
  *
  * @param record as its transform receives it, with the original topic, partition, offset, timestamp and headers
  * @param dueAt no transform starts before this time

@@ -4,7 +4,8 @@ import io.github.kafkatxn.processor.StopReason;
 import java.time.Duration;
 
 /**
- * What the exception of a failed attempt calls for, for example another attempt or a wait for an unavailable system.
+ * The reaction that the exception of a failed attempt calls for, for example another attempt or a wait for an
+ * unavailable system.
  */
 public sealed interface Verdict {
     /**

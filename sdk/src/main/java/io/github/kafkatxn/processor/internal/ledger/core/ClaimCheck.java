@@ -1,7 +1,7 @@
 package io.github.kafkatxn.processor.internal.ledger.core;
 
 /**
- * What a lane finds when it reads the ledger topic up to the claim that its open transaction has written there. The
+ * The result when a lane reads the ledger topic up to the claim that its open transaction has written there. The
  * transaction commits only if each of its claims is {@link #CLEAR}.
  */
 public enum ClaimCheck {

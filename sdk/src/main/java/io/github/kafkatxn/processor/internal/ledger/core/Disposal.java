@@ -4,8 +4,8 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a lane does with a record of a share group, once the ledger topic has shown whether a transaction has committed
- * it.
+ * The action that a lane takes for a record of a share group, once the ledger topic has shown whether a transaction has
+ * committed it.
  */
 public enum Disposal {
     /** No transaction has committed the record, and the lane has no outputs for it yet, so it runs the transform. */

@@ -9,10 +9,10 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a lane has read of one partition of the ledger topic, without a gap. It keeps only the claims that can still
- * matter: those that may be committed, and have an input record at or above the floor. The <i>floor</i> is the highest
- * known start offset of the share partition, so the group has finished all records below it. If the ledger is deleted
- * beyond the position, the lane needs a new view. Not thread-safe.
+ * The claims that a lane has read from one partition of the ledger topic, without a gap. It keeps only the claims that
+ * can still matter: those that may be committed, and have an input record at or above the floor. The <i>floor</i> is
+ * the highest known start offset of the share partition, so the group has finished all records below it. If the ledger
+ * is deleted beyond the position, the lane needs a new view. Not thread-safe.
  */
 public final class LedgerView {
     private final long beginning;
@@ -123,10 +123,10 @@ public final class LedgerView {
             return ClaimCheck.UNREAD;
         }
         if (!isComplete()) {
-            // Claims are missing at the beginning, and no claim that was read allows their deletion. A processor
-            // deletes only what an existing claim allows. So if the own claim was created after this view began, the
-            // view would have read that permission before it, and something else has deleted the claims. If the own
-            // claim is older than the view, the permission may still follow.
+            // The ledger begins later than any claim in this view allows. A processor deletes claims only after it has
+            // read a claim that allows it. That claim precedes each one that is written after the deletion. So if this
+            // view has created the own claim, it must have read the permission by now, and something else has deleted
+            // the claims. If the own claim is older than this view, the permission may still follow it.
             return own.id().equals(ownClaim) ? ClaimCheck.CLAIMS_LOST : ClaimCheck.UNCERTAIN;
         }
         if (claims.headMap(offset).values().stream()

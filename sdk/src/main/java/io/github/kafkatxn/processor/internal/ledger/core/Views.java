@@ -6,8 +6,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a lane has read of the ledger topic, as one {@link LedgerView} for each input partition. A view can disappear or
- * be replaced between two calls, for example after old claims were deleted.
+ * The claims that a lane has read from the ledger topic, as one {@link LedgerView} for each input partition. A view can
+ * disappear or be replaced between two calls, for example after old claims were deleted.
  */
 public interface Views {
     /**
