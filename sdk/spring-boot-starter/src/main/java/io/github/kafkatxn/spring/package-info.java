@@ -1,3 +1,26 @@
+// For contributors: start with KafkaTxnAutoConfiguration, which creates the beans, and then read ProcessorFactory and
+// ManagedProcessor. The classes by subject:
+//
+// - Auto-configuration: KafkaTxnAutoConfiguration, DatabaseAutoConfiguration.
+// - Properties: KafkaTxnProperties, ProcessorProperties, FailureProperties, ClientProperties, GroupIds.
+// - Checks and messages at the start: SdkVersionCheck, SpringBootVersionCheck, PropertyWarnings, KafkaManagerWarning,
+//   SettingsFailureAnalyzer, OutboxFailureAnalyzer.
+// - Building and running processors: ProcessorDefinition, ProcessorCustomizer, ProcessorFactory, Processors,
+//   ManagedProcessor.
+// - Status, health, meters and hooks: ProcessorStatus, StatusTracker, ProcessorHealth, BrokerHealth, Instrumentation,
+//   HookBeans.
+// - The database transaction of a record: SpringTransaction, TransactionManagers, CheckedExceptionGuard,
+//   TimeoutRestorer.
+// - Its isolation level: RecordIsolation, IsolationInterceptor, IsolationLevels.
+// - The outbox: OutboxTemplate, OutboxLifecycle, DatabaseTransactionMark, HibernateBatch.
+// - The endpoint of the processors: ProcessorsEndpoint, ProcessorsEndpointProperties, ProcessorsWebExtension,
+//   PartitionView.
+// - The endpoint of the dead letters: DeadLettersEndpoint, DeadLettersEndpointProperties, LetterParameters,
+//   LetterViews, WithoutOwnEndpoint.
+// - Hiding the data of customers: ShowValues, HiddenMessages.
+// - Refusing write requests that are malformed or come from another site: WriteRoutes, StrictRequests,
+//   UnreadableRequests, FormRequests, CrossSiteRequests, ReactiveCrossSiteRequests, JerseyRequestConfiguration.
+
 /**
  * Runs processors in a Spring Boot application. Each {@link io.github.kafkatxn.spring.ProcessorDefinition} bean is one
  * processor, which connects with {@code spring.kafka.*}, and starts and stops with the application.
