@@ -12,6 +12,10 @@ final class TransactionProgress {
     record Letter(TopicPartition partition, long offset, Throwable cause) {}
 
     final List<Letter> letters = new ArrayList<>();
+
+    /** The memory of the exceptions of the {@link #letters}. */
+    long causeBytes;
+
     int records;
 
     /** For messages; empty before the transaction begins. */

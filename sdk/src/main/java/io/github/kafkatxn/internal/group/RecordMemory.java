@@ -1,13 +1,23 @@
 package io.github.kafkatxn.internal.group;
 
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.jspecify.annotations.Nullable;
 
-/** Estimates the memory of polled records, and says how much of the heap they may use. */
+/** Estimates the memory of polled records and of their exceptions, and says how much of the heap they may use. */
 public final class RecordMemory {
     private static final long MOST_BYTES = 64L << 20;
     private static final int HUMONGOUS_BYTES = 512 << 10;
+    private static final int FRAME_BYTES = 100;
+
+    /** Above each budget, and low enough to add the size of a record. */
+    private static final int MOST_EXCEPTION_BYTES = 1 << 28;
 
     private RecordMemory() {}
 
@@ -34,6 +44,30 @@ public final class RecordMemory {
 
     public static int sizeOf(Header header) {
         return 100 + header.key().length() + sizeOf(header.value(), 0);
+    }
+
+    /**
+     * {@return the approximate size of an exception, with its causes and suppressed exceptions} A message can quote a
+     * whole response of another system.
+     */
+    public static int sizeOf(Throwable failure) {
+        Set<Throwable> counted = Collections.newSetFromMap(new IdentityHashMap<>());
+        Deque<Throwable> open = new ArrayDeque<>(List.of(failure));
+        long bytes = 0;
+        while (!open.isEmpty() && bytes < MOST_EXCEPTION_BYTES) {
+            Throwable next = open.remove();
+            if (counted.add(next)) {
+                String message = next.getMessage();
+                bytes += (1L + next.getStackTrace().length) * FRAME_BYTES
+                        + (message == null ? 0 : (long) Character.BYTES * message.length());
+                Collections.addAll(open, next.getSuppressed());
+                Throwable cause = next.getCause();
+                if (cause != null) {
+                    open.add(cause);
+                }
+            }
+        }
+        return (int) Math.min(bytes, MOST_EXCEPTION_BYTES);
     }
 
     private static int sizeOf(@Nullable Object data, int serialized) {
