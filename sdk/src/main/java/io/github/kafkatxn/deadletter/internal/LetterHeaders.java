@@ -199,7 +199,7 @@ public final class LetterHeaders {
                     topic,
                     (int) number("partition", 0, Integer.MAX_VALUE),
                     number("offset", 0, Long.MAX_VALUE),
-                    number("timestamp", -1, Long.MAX_VALUE),
+                    number("timestamp", Long.MIN_VALUE, Long.MAX_VALUE),
                     required("group"));
         }
 

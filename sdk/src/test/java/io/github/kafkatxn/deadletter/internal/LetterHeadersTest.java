@@ -33,6 +33,7 @@ class LetterHeadersTest {
         "offset=-1, offset is out of range",
         "offset=99999999999999999999, offset is not a number",
         "timestamp=today, timestamp is not a number",
+        "timestamp=-99999999999999999999, timestamp is not a number",
         "group=, group is missing"
     })
     void absurdOrIncompleteHeadersHaveAReason(String last, String reason) {
