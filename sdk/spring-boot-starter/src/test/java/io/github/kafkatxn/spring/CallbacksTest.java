@@ -107,7 +107,9 @@ class CallbacksTest {
         outside.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
         JdbcTransform<String, String> transform = JdbcTransform.of(database, (connection, order, outputs) -> {
             try {
-                long seen = order.offset() % 2 == 0 ? order.offset() : outside.execute(status -> bookings(database));
+                long seen = order.offset() % 2 == 0
+                        ? order.offset()
+                        : outside.<Integer>execute(status -> bookings(database));
                 outputs.send(shop.payments, order.key(), Long.toString(seen));
             } catch (IllegalStateException e) {
                 if (!catches) {

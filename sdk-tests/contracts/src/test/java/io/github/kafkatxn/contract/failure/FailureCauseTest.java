@@ -306,7 +306,7 @@ class FailureCauseTest extends ProcessorFixture {
     /** Starts a processor that copies one record, and replaces each exception of {@code send}. */
     private Processor copy(
             Topics topics, Supplier<Serializer<String>> serializer, UnaryOperator<RuntimeException> replace) {
-        Topic<String, String> output = Topic.of(topics.out(), Serdes::String, () -> new Serde<>() {
+        Topic<String, String> output = Topic.of(topics.out(), Serdes::String, () -> new Serde<String>() {
             @Override
             public Serializer<String> serializer() {
                 return serializer.get();
