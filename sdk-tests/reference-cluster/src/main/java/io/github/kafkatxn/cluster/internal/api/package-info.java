@@ -14,7 +14,7 @@
  *   <li>Add it to the list in {@code TransactionHandlers}, {@code GroupHandlers}, {@code DataHandlers},
  *       {@code ShareHandlers} or {@code AdminHandlers}. ApiVersions then offers the key. Also add the key to the enum
  *       {@code ApiKey}, by which tests select requests. Use Kafka's name, and keep the enum in the order of the ids.
- *       {@code ApiVersionsTest} checks the enum.
+ *       {@code ApiVersionsTest} checks the enum, and needs the offered versions in {@code request-versions.txt}.
  *   <li>Add a sequence of requests to a file in a subfolder of {@code src/test/resources/scenarios}.
  *       {@code TransactionVersion2DifferentialTest} sends it to the reference cluster and to Apache Kafka, and compares
  *       the responses. If it does not know the request, add it to a class in
