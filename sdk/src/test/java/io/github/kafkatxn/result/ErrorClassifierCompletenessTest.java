@@ -30,6 +30,11 @@ class ErrorClassifierCompletenessTest {
             The exceptions of kafka-clients or their kinds have changed.
             For a new class or code, find out when a broker sends it. Then list it in KnownExceptions, or in \
             exceptions-of-unknown-kind.txt if producers and consumers never receive it. \
+            Add a new code to sdk/docs/reference/broker-errors.md. If its action is STOP, give it advice in \
+            ConfigurationAdvice.
+            These places have lists of their own, so check whether the new class belongs there: RebalanceErrors, \
+            AcknowledgementErrors, RetryLoop.endsSoon, TxnOffsetCommitCall.refused, \
+            TxnShareAcknowledgeCall.isCoordinatorError and Answer.Kind.of.
             For a changed kind, check that no transaction is repeated or stopped by mistake.""";
 
     private static final String NEW_DECISION = """

@@ -11,6 +11,8 @@ import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Parameter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -229,12 +230,12 @@ class ConfigurationTest {
     /** A setting whose value is code, such as a transform or a listener, has no property. */
     @Test
     void everySettingOfTheBuilderHasAPropertyWithMetadata() throws IOException {
-        Set<Class<?>> plain = Set.of(int.class, long.class, boolean.class, String.class, Duration.class);
         Map<String, String> nested = Map.of("retryTopic", "retryTopics", "deadLetterStateTopic", "deadLetters");
         List<String> settings = Stream.of(ProcessorBuilder.class.getMethods())
                 .filter(method -> method.getReturnType() == ProcessorBuilder.class)
-                .filter(method -> plain.containsAll(List.of(method.getParameterTypes())))
-                .map(method -> nested.getOrDefault(method.getName(), method.getName()))
+                .filter(method -> Stream.of(method.getParameterTypes()).allMatch(ConfigurationTest::isPlain))
+                .flatMap(ConfigurationTest::settingsOf)
+                .map(name -> nested.getOrDefault(name, name))
                 .map(name -> '"' + name.replaceAll("[A-Z]", "-$0").toLowerCase(Locale.ROOT) + '"')
                 .toList();
         Path metadata = Path.of("target/classes/META-INF");
@@ -245,6 +246,19 @@ class ConfigurationTest {
                         "spring/configuration-metadata/" + ProcessorProperties.class.getName() + ".json")))
                 .contains(settings)
                 .contains("Defaults to 10ms");
+    }
+
+    private static boolean isPlain(Class<?> type) {
+        return type.isPrimitive() || type.isEnum() || type == String.class || type == Duration.class;
+    }
+
+    /** An enum after the first parameter is a setting of its own, as in {@code parallelism(transforms, order)}. */
+    private static Stream<String> settingsOf(Method method) {
+        Stream<String> further = Stream.of(method.getParameters())
+                .skip(1)
+                .filter(parameter -> parameter.getType().isEnum())
+                .map(Parameter::getName);
+        return Stream.concat(Stream.of(method.getName()), further);
     }
 
     @Test
