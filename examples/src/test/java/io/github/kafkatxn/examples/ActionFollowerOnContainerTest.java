@@ -2,6 +2,7 @@ package io.github.kafkatxn.examples;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import org.apache.kafka.common.utils.internals.AppInfoParser;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -11,7 +12,7 @@ import org.testcontainers.kafka.KafkaContainer;
 @Tag("docker")
 class ActionFollowerOnContainerTest extends ActionFollowerContract {
     @AutoClose
-    private final KafkaContainer kafka = new KafkaContainer("apache/kafka:4.4.0");
+    private final KafkaContainer kafka = new KafkaContainer("apache/kafka:" + AppInfoParser.getVersion());
 
     @BeforeEach
     void start() {

@@ -3,6 +3,7 @@ package io.github.kafkatxn.producer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.kafkatxn.internal.client.ClientVersion;
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
@@ -85,7 +86,7 @@ class UnknownClientTest {
                             new ShareGroupMetadata("group", "member", 1),
                             Deadline.in(Duration.ofSeconds(1))))
                     .isInstanceOf(MissingCapabilityException.class)
-                    .hasMessageContaining("kafka-clients 4.4.0");
+                    .hasMessageContaining("kafka-clients " + ClientVersion.RECOMMENDED);
         }
     }
 

@@ -3,6 +3,7 @@ package io.github.kafkatxn.share;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.kafkatxn.internal.client.ClientVersion;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.TxnError;
@@ -121,7 +122,8 @@ class TransactionalShareConsumerTest {
     private static void assertUnsupported(TxnError error) {
         assertThat(error.category()).isEqualTo(ErrorCategory.INVALID_CONFIGURATION);
         assertThat(error.action()).isEqualTo(Action.STOP);
-        assertThat(error.message()).contains("kafka-clients 4.4.0", MockShareConsumer.class.getName());
+        assertThat(error.message())
+                .contains("kafka-clients " + ClientVersion.RECOMMENDED, MockShareConsumer.class.getName());
     }
 
     @Test

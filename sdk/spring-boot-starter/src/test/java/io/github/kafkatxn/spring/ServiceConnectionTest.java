@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import java.util.Map;
+import org.apache.kafka.common.utils.internals.AppInfoParser;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -22,6 +23,7 @@ import org.testcontainers.kafka.KafkaContainer;
 /** The application has no {@code spring.kafka.bootstrap-servers}, and finds its broker through Testcontainers. */
 @Tag("exhaustive")
 class ServiceConnectionTest {
+    private static final String IMAGE = "apache/kafka:" + AppInfoParser.getVersion();
 
     @Test
     @Tag("docker")
@@ -61,7 +63,7 @@ class ServiceConnectionTest {
         @Bean
         @ServiceConnection
         KafkaContainer kafka(String cluster) {
-            return new KafkaContainer("apache/kafka:4.4.0") {
+            return new KafkaContainer(IMAGE) {
                 @Override
                 public boolean isRunning() {
                     return true;
@@ -79,7 +81,7 @@ class ServiceConnectionTest {
         @Bean(initMethod = "start")
         @ServiceConnection
         KafkaContainer kafka() {
-            return new KafkaContainer("apache/kafka:4.4.0").withEnv("KAFKA_AUTO_CREATE_TOPICS_ENABLE", "false");
+            return new KafkaContainer(IMAGE).withEnv("KAFKA_AUTO_CREATE_TOPICS_ENABLE", "false");
         }
     }
 }

@@ -168,10 +168,12 @@ public final class ProducerInternals {
     public static void warnOnce(String why) {
         if (WARNED.compareAndSet(false, true)) {
             LOG.warn(
-                    "The internals of KafkaProducer differ from those in kafka-clients 4.4.0: {}. KafkaProducer therefore sends"
+                    "The internals of KafkaProducer differ from those in kafka-clients "
+                            + ClientVersion.RECOMMENDED + ": {}. KafkaProducer therefore sends"
                             + " the input offsets itself. It does not know which topic ids the consumer has read,"
                             + " reports one error for all partitions,"
-                            + " and can delay an abort after an input topic was deleted. To avoid this, use kafka-clients 4.4.0.",
+                            + " and can delay an abort after an input topic was deleted. To avoid this, use"
+                            + " kafka-clients " + ClientVersion.RECOMMENDED + ".",
                     why);
         }
     }

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.share.internal;
 
+import io.github.kafkatxn.internal.client.ClientVersion;
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.client.ProducerInternals.Identity;
 import io.github.kafkatxn.internal.client.ProducerMetadata;
@@ -112,7 +113,8 @@ public final class ShareAcknowledgementsSender {
      */
     public void send(ShareAcknowledgements acknowledgements, ShareGroupMetadata member, Deadline deadline) {
         ProducerInternals producer = internals.orElseThrow(() -> new MissingCapabilityException(
-                "share acknowledgements in a transaction do not work with this client: use kafka-clients 4.4.0"));
+                "share acknowledgements in a transaction do not work with this client: use kafka-clients "
+                        + ClientVersion.RECOMMENDED));
         if (!producer.isTransactionVersion2()) {
             // With an older version, a late request could become part of the next transaction, which has the same
             // epoch.
@@ -130,7 +132,8 @@ public final class ShareAcknowledgementsSender {
                             deadline.within(maxBlock))
                     .run(onRetry);
         } catch (LinkageError e) {
-            throw new UnsupportedVersionException("the internals of kafka-clients differ from version 4.4.0: " + e, e);
+            throw new UnsupportedVersionException(
+                    "the internals of kafka-clients differ from version " + ClientVersion.RECOMMENDED + ": " + e, e);
         }
         LOG.debug("{}: sent acknowledgements {} of {}", transactionalId, acknowledgements, member);
     }

@@ -6,12 +6,13 @@ import io.github.kafkatxn.apache.ContainerEnvironment;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.clients.CommonClientConfigs;
+import org.apache.kafka.common.utils.internals.AppInfoParser;
 import org.testcontainers.DockerClientFactory;
 import org.testcontainers.kafka.KafkaContainer;
 
 /** Apache Kafka in a container. */
 record ContainerTarget(KafkaContainer kafka) implements KafkaTarget, AutoCloseable {
-    private static final String IMAGE = "apache/kafka:4.4.0";
+    private static final String IMAGE = "apache/kafka:" + AppInfoParser.getVersion();
 
     /** Starts a container. Skips the tests if Docker is not available. */
     static ContainerTarget start() {
