@@ -1,6 +1,6 @@
 package quickstart;
 
-import io.github.kafkatxn.loop.TransactionalLoop;
+import io.github.kafkatxn.loop.RecordLoop;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.result.Action;
@@ -23,7 +23,7 @@ public final class LoopApp {
                 .bootstrapServers(servers)
                 .transactionalId("payment-service-" + instance)
                 .build();
-        try (var loop = TransactionalLoop.builder(settings)
+        try (var loop = RecordLoop.builder(settings)
                 .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), "paid " + order.value()))
                 .deadLetterTopic("orders-dead")
                 .maxDeadLettersInARow(10)

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.loop.RecordLoop;
-import io.github.kafkatxn.loop.TransactionalLoop;
 import io.github.kafkatxn.metrics.TransactionMetrics;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.result.TxnException;
@@ -92,7 +91,7 @@ class TransferLoopTest {
                 .retry(RETRY)
                 .listener(metrics)
                 .build();
-        loop = TransactionalLoop.builder(settings)
+        loop = RecordLoop.builder(settings)
                 .consumerProperties(properties)
                 .on(Transfers.ORDERS, Transfers::apply)
                 .deadLetterTopic("orders-dead")

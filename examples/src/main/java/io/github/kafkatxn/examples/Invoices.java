@@ -1,7 +1,6 @@
 package io.github.kafkatxn.examples;
 
 import io.github.kafkatxn.loop.RecordLoop;
-import io.github.kafkatxn.loop.TransactionalLoop;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
@@ -49,7 +48,7 @@ public final class Invoices {
     }
 
     private static RecordLoop loop(ProducerSettings settings, Numbering numbering) {
-        return TransactionalLoop.builder(settings)
+        return RecordLoop.builder(settings)
                 .on(ORDERS, (order, outputs) -> {
                     if (order.value() == null) {
                         throw new RejectedRecordException("an order needs a value");

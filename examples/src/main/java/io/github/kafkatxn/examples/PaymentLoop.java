@@ -1,7 +1,6 @@
 package io.github.kafkatxn.examples;
 
 import io.github.kafkatxn.loop.RecordLoop;
-import io.github.kafkatxn.loop.TransactionalLoop;
 import io.github.kafkatxn.processor.Outputs;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.Topic;
@@ -42,7 +41,7 @@ public final class PaymentLoop {
             running = false;
             closed.join();
         }));
-        try (RecordLoop loop = TransactionalLoop.builder(settings)
+        try (RecordLoop loop = RecordLoop.builder(settings)
                 .on(ORDERS, PaymentLoop::pay)
                 .deadLetterTopic("orders-dead")
                 .maxDeadLettersInARow(10)

@@ -1,6 +1,8 @@
 package io.github.kafkatxn.examples;
 
+import static io.github.kafkatxn.producer.Consumers.rewind;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.github.kafkatxn.cluster.ClusterSettings;
@@ -18,6 +20,7 @@ import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import io.github.resilience4j.core.IntervalFunction;
 import io.github.resilience4j.retry.RetryConfig;
@@ -28,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -111,6 +115,67 @@ class ProducerRecipesTest {
         }
     }
 
+    @Test
+    @WithKafka
+    void afterAFailOnPurposeTheUsualRecoveryReturnsTheSameOrders(ReferenceCluster kafka) {
+        kafka.createTopics("orders", "payments");
+        kafka.produce("orders", "key", "10 EUR");
+        var reason = new IllegalStateException("the limit of the day is reached");
+        try (var producer = ready(settings(kafka));
+                var consumer = consumer(kafka)) {
+            consumer.assign(List.of(new TopicPartition("orders", 0)));
+            var orders = consumer.poll(Duration.ofMinutes(1));
+            try (var transaction = withPayment(producer)) {
+                transaction.fail(reason); // commit() now returns ABORT_AND_REPLAY, so the usual recovery runs.
+                transaction.commit().orElseThrow();
+            } catch (TxnException e) {
+                recoverOrEnd(consumer, orders, e);
+            }
+
+            assertThat(consumer.poll(Duration.ofMinutes(1)))
+                    .map(ConsumerRecord::value)
+                    .containsExactly("10 EUR");
+            assertThat(kafka.records("payments")).isEmpty();
+        }
+    }
+
+    @Test
+    @WithKafka
+    void anInstanceThatEndsAfterAFenceLeavesItsSuccessorAlone(ReferenceCluster kafka) {
+        kafka.createTopics("orders", "payments");
+        kafka.produce("orders", "key", "10 EUR");
+        try (var fenced = ready(settings(kafka));
+                var successor = ready(settings(kafka));
+                var consumer = consumer(kafka)) {
+            consumer.assign(List.of(new TopicPartition("orders", 0)));
+            Runnable payNextPoll = () -> {
+                var orders = consumer.poll(Duration.ofMinutes(1));
+                try (var transaction = withPayment(fenced)) {
+                    transaction.commit().orElseThrow();
+                } catch (TxnException e) {
+                    recoverOrEnd(consumer, orders, e);
+                }
+            };
+
+            // The first error can be ABORT_AND_REPLAY. Its abort then shows the fence.
+            assertThatExceptionOfType(TxnException.class)
+                    .isThrownBy(() -> List.of(payNextPoll, payNextPoll).forEach(Runnable::run))
+                    .matches(e -> e.error().action() == Action.RECREATE);
+            assertThat(commitPayment(successor).error()).isEmpty();
+            assertThat(kafka.records("payments")).hasSize(1);
+        }
+    }
+
+    private static void recoverOrEnd(
+            KafkaConsumer<String, String> consumer, ConsumerRecords<String, String> orders, TxnException e) {
+        boolean running = true;
+        switch (e.error().action()) {
+            case ABORT_AND_REPLAY, ABORT_AND_RESET_POSITIONS -> rewind(consumer, orders, e.error(), () -> running);
+            case RECREATE, RETRY_CALL, STOP -> throw e; // The next start continues at the committed offsets.
+        }
+    }
+
+    /** Programs have copied these lines from an earlier guide. */
     @Test
     @WithKafka
     void afterAnAbortOnPurposeTheConsumerReturnsTheSameOrders(ReferenceCluster kafka) {

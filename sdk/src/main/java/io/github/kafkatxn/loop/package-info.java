@@ -3,7 +3,7 @@
  * returns each failure as a typed result, and recovers from it.
  *
  * <pre>{@code
- * try (var loop = TransactionalLoop.builder(settings)
+ * try (var loop = RecordLoop.builder(settings)
  *         .on(ORDERS, (order, outputs) -> outputs.send(PAYMENTS, order.key(), toPayment(order.value())))
  *         .deadLetterTopic("orders-dead")
  *         .maxDeadLettersInARow(10)

@@ -1,8 +1,6 @@
 package io.github.kafkatxn.producer;
 
-import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.time.Deadline;
-import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.HashMap;
@@ -56,7 +54,7 @@ final class BatchDelivery {
     @SuppressWarnings("FutureReturnValueIgnored") // await returns the failure
     void send(
             Transaction<byte[], byte[]> transaction, List<ProducerRecord<byte[], byte[]>> records, Deadline deadline) {
-        transaction.core.calls.once(Operation.SEND, deadline, () -> {
+        transaction.sendUntil(deadline, () -> {
             for (var each = records.iterator();
                     each.hasNext() && transaction.failure().isEmpty(); ) {
                 ProducerRecord<byte[], byte[]> record = each.next();
@@ -86,9 +84,7 @@ final class BatchDelivery {
     @Nullable
     TxnError await(Transaction<?, ?> transaction, Deadline deadline, Duration turn) {
         RuntimeException late = transaction.flushClient(deadline.within(turn));
-        while (late instanceof TimeoutException
-                && !deadline.hasPassed()
-                && ProducerInternals.isRunning(transaction.core.client)) {
+        while (late instanceof TimeoutException && !deadline.hasPassed() && transaction.isClientRunning()) {
             Deadline endOfTurn = new Deadline(progressNanos, turn);
             if (endOfTurn.hasPassed() && othersWait.getAsBoolean()) {
                 return failure(

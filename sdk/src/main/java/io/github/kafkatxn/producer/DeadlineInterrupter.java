@@ -103,7 +103,9 @@ final class DeadlineInterrupter implements AutoCloseable {
         if (state.get() == IDLE) {
             OPEN.remove(this);
             if (state.get() != IDLE) {
-                watched(); // A call has begun meanwhile. disarm() removes this object.
+                // Another thread began a call just before the removal. Register again, or no thread would end that
+                // call. Its disarm() then removes this object.
+                watched();
             }
             endRest();
         }

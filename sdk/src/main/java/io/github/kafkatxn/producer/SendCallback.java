@@ -84,7 +84,7 @@ final class SendCallback<K, V> implements Callback {
         try {
             user.onCompletion(metadata, exception);
         } catch (Throwable e) {
-            transaction.fail(
+            transaction.failWith(
                     core.failure(Operation.SEND, new KafkaException("the send callback threw", e), Condition.USABLE));
         } finally {
             RUNNING.set(outer);

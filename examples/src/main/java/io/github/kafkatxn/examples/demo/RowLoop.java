@@ -1,7 +1,7 @@
 package io.github.kafkatxn.examples.demo;
 
 import io.github.kafkatxn.examples.RowsToEvents;
-import io.github.kafkatxn.loop.TransactionalLoop;
+import io.github.kafkatxn.loop.RecordLoop;
 import io.github.kafkatxn.metrics.TransactionMetrics;
 import io.github.kafkatxn.producer.ProducerSettings;
 import java.time.Duration;
@@ -28,7 +28,7 @@ final class RowLoop {
                 .transactionalId(resources.group() + "-" + instance)
                 .listener(metrics)
                 .build();
-        try (var loop = TransactionalLoop.builder(settings)
+        try (var loop = RecordLoop.builder(settings)
                 .on(version.inputOfLoop(resources.rows()), transform)
                 .deadLetterTopic(resources.deadLetters().name())
                 .maxDeadLettersInARow(Instance.MAX_DEAD_LETTERS_IN_A_ROW)

@@ -3,7 +3,6 @@ package io.github.kafkatxn.payments;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.loop.RecordLoop;
-import io.github.kafkatxn.loop.TransactionalLoop;
 import io.github.kafkatxn.metrics.TransactionMetrics;
 import io.github.kafkatxn.processor.Outputs;
 import io.github.kafkatxn.processor.Processor;
@@ -71,7 +70,7 @@ final class Quickstart implements AutoCloseable {
                 .build();
         @SuppressWarnings("unchecked")
         var orders = (Topic<String, Object>) field(type("Transfers"), "ORDERS", null);
-        RecordLoop loop = TransactionalLoop.builder(settings)
+        RecordLoop loop = RecordLoop.builder(settings)
                 .consumerProperties(properties(servers))
                 .on(orders, transform(otherSystem))
                 .deadLetterTopic("orders-dead")

@@ -11,7 +11,7 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.deadletter.LetterFilter;
 import io.github.kafkatxn.internal.failure.ParseErrors;
-import io.github.kafkatxn.loop.TransactionalLoop;
+import io.github.kafkatxn.loop.RecordLoop;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.RecordTransform;
 import io.github.kafkatxn.processor.RejectedRecordException;
@@ -151,7 +151,7 @@ class SchemaRegistryGuideTest {
                 .property("apicurio.registry.url", registry.url())
                 .property("apicurio.registry.auto-register", true)
                 .build();
-        try (var loop = TransactionalLoop.builder(settings)
+        try (var loop = RecordLoop.builder(settings)
                 .on(INVOICES, (invoice, outputs) -> outputs.send(PAID, invoice.key(), invoice.value()))
                 .deadLetterTopic("invoices-dead")
                 .consume("billing")) {

@@ -102,8 +102,15 @@ final class LetterHints {
             add(
                     Kind.UNCONFIRMED_TARGET,
                     "Letters in the topic " + topic + " may never be processed, because " + name + " does not read it. "
-                            + known + (topics.members() == 0 ? ". If the processor is stopped, start it first" : ""));
+                            + known + remedy(topic, topics));
         }
+    }
+
+    private String remedy(String target, GroupTopics topics) {
+        String setting = target.equals(settings.replayTopic())
+                ? ". Its processor needs replayTopic(\"" + target + "\") (Spring Boot: replay-topic)"
+                : "";
+        return setting + (topics.members() == 0 ? ". If the processor is stopped, start it first" : "");
     }
 
     /**

@@ -6,6 +6,7 @@ import io.github.kafkatxn.internal.wire.ErrorCodeExceptions;
 import io.github.kafkatxn.internal.wire.RejectedPartitionsException;
 import io.github.kafkatxn.internal.wire.RetryLoop;
 import io.github.kafkatxn.internal.wire.TransactionalIdentity;
+import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
 import io.github.kafkatxn.producer.internal.TopicIds.Found;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -65,7 +66,7 @@ final class TxnOffsetCommitCall {
     /** Topics whose ids must be looked up again. */
     private Set<String> outdated = new HashSet<>();
 
-    private OffsetsRoute route = OffsetsRoute.TOPIC_IDS;
+    private OffsetsPath route = OffsetsPath.TOPIC_IDS;
 
     TxnOffsetCommitCall(
             BrokerConnections connections,
@@ -96,7 +97,7 @@ final class TxnOffsetCommitCall {
      * @param onRetry receives the reason for each repetition
      * @return how the offsets were sent
      */
-    OffsetsRoute run(RetryLoop retries, Consumer<RuntimeException> onRetry) {
+    OffsetsPath run(RetryLoop retries, Consumer<RuntimeException> onRetry) {
         retries.run(this::attempt, this::deadlineError, onRetry, deadline);
         return route;
     }
@@ -153,7 +154,7 @@ final class TxnOffsetCommitCall {
     private @Nullable RetriableException send(Node coordinator, Map<TopicPartition, OffsetAndMetadata> part) {
         TxnOffsetCommit request = TxnOffsetCommit.of(producer, group, part, ids);
         ClientResponse response = connections.send(coordinator, request, deadline, listener::onUnanswered);
-        OffsetsRoute taken = route(request, response);
+        OffsetsPath taken = route(request, response);
         Map<TopicPartition, ApiException> refused = new HashMap<>();
         request.read(response).forEach((partition, error) -> {
             ApiException failure = ErrorCodeExceptions.of(error, partition, group.groupId());
@@ -176,26 +177,26 @@ final class TxnOffsetCommitCall {
         return null;
     }
 
-    private void accepted(TopicPartition partition, OffsetsRoute taken) {
+    private void accepted(TopicPartition partition, OffsetsPath taken) {
         pending.remove(partition);
-        if (route == OffsetsRoute.TOPIC_IDS) {
+        if (route == OffsetsPath.TOPIC_IDS) {
             // One request with names is enough to report this route, even if later requests contain ids.
             route = taken;
         }
-        if (taken != OffsetsRoute.TOPIC_IDS
+        if (taken != OffsetsPath.TOPIC_IDS
                 && !ids.getOrDefault(partition.topic(), Uuid.ZERO_UUID).equals(Uuid.ZERO_UUID)) {
             unverified.add(partition);
         }
     }
 
-    private static OffsetsRoute route(TxnOffsetCommit request, ClientResponse response) {
+    private static OffsetsPath route(TxnOffsetCommit request, ClientResponse response) {
         if (response.requestHeader().apiVersion() >= TxnOffsetCommit.BY_ID) {
-            return OffsetsRoute.TOPIC_IDS;
+            return OffsetsPath.TOPIC_IDS;
         }
         if (!TxnOffsetCommit.CLIENT_HAS_IDS) {
-            return OffsetsRoute.OLD_CLIENT;
+            return OffsetsPath.OLD_CLIENT;
         }
-        return request.hasIds() ? OffsetsRoute.OLD_COORDINATOR : OffsetsRoute.TOPIC_WITHOUT_ID;
+        return request.hasIds() ? OffsetsPath.OLD_COORDINATOR : OffsetsPath.TOPIC_WITHOUT_ID;
     }
 
     private RetriableException refused(Map<TopicPartition, ApiException> refused) {

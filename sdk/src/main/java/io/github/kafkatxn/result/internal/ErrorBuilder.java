@@ -79,6 +79,15 @@ public final class ErrorBuilder {
         return this;
     }
 
+    /**
+     * Lets the description name this call in place of the operation. The description must be that of the classifier.
+     */
+    public ErrorBuilder callName(String name) {
+        description =
+                name + description.substring(original.operation().toString().length());
+        return this;
+    }
+
     /** Replaces the next step. */
     public ErrorBuilder nextStep(String nextStep) {
         this.nextStep = nextStep;

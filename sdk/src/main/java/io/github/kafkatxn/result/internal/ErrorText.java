@@ -5,6 +5,7 @@ import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.Operation;
 import org.apache.kafka.common.errors.InvalidProducerEpochException;
+import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 
 /** Writes the description of an error. */
@@ -30,6 +31,9 @@ public final class ErrorText {
                     " If the producer is fenced often, look for another running producer with the same transactional.id.");
         } else if (cause instanceof InvalidProducerEpochException) {
             text.append(" The transaction has timed out, or another producer uses the same transactional.id.");
+        } else if (cause instanceof InvalidRecordStateException) {
+            text.append(
+                    " If locks expire often, commit sooner, or increase the group's share.record.lock.duration.ms.");
         }
         return text.toString();
     }

@@ -76,6 +76,16 @@ class AdviceTest {
                         "locksLost()"));
     }
 
+    @Test
+    void onlyALostLockNamesTheLockDuration() {
+        Operation acknowledge = Operation.SEND_SHARE_ACKNOWLEDGEMENTS;
+
+        assertThat(error(acknowledge, new InvalidRecordStateException("")).message())
+                .contains("share.record.lock.duration.ms");
+        assertThat(error(acknowledge, new ProducerFencedException("")).message())
+                .doesNotContain("lock.duration");
+    }
+
     @ParameterizedTest
     @MethodSource("calls")
     void onlyTheCallerOfAProducerReadsTheCallOfAnAction(TxnError error, String call) {

@@ -76,6 +76,7 @@ abstract class LetterHintsContract extends KafkaFixture {
 
         assertThat(toRetries.dryRun().replay(all()).hints()).isEmpty();
         assertHint(toReplays.replay(all()).hints(), Kind.UNCONFIRMED_TARGET, replays, topics.retry, "start it first");
+        assertHint(toReplays.replay(all()).hints(), Kind.UNCONFIRMED_TARGET, "needs replayTopic(\"" + replays + "\")");
 
         // The new version reads the replay topic. It has dropped the retry topic, whose offset remains.
         try (var processor = ExactlyOnceProcessor.builder(

@@ -21,6 +21,7 @@ import io.github.resilience4j.retry.RetryConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -30,6 +31,8 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The log or the next result shows the usual slips of a new user. A right program beside each one sees nothing new. */
 @OnCluster(REFERENCE)
@@ -125,6 +128,31 @@ class IgnoredResultsTest extends ProducerFixture {
         assertThat(log.lines("aborted a transaction")).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theAbortOfAFencedProducerLogsOneLine(boolean callsAbort) {
+        try (var transaction = beginWithRecord(ready(settings()), out, "a")) {
+            cluster().faults().on(ApiKey.END_TXN).answerWith(Errors.PRODUCER_FENCED);
+            if (callsAbort) {
+                assertThat(transaction.abort().action()).contains(Action.RECREATE);
+            }
+        }
+
+        assertThat(log.lines("abort failed")).singleElement().asString().contains("ProducerFencedException");
+    }
+
+    @Test
+    void eachUnansweredAbortLogsOneLine() {
+        FaultRule held = cluster().faults().on(ApiKey.END_TXN).everyTime().holdAnswer();
+        try (var transaction = beginWithRecord(withShortWaits(), out, "a")) {
+            assertThat(transaction.abort().action()).contains(Action.RETRY_CALL);
+            assertThat(log.lines("abort failed")).hasSize(1);
+        }
+        held.remove();
+
+        assertThat(log.lines("abort failed")).hasSize(2);
+    }
+
     @Test
     void aPoolWarnsOnceOfEachKindOfFailedBatch() {
         try (var pool = pool()) {
@@ -187,6 +215,30 @@ class IgnoredResultsTest extends ProducerFixture {
         assertThat(error.action()).isEqualTo(Action.ABORT_AND_REPLAY);
         assertThat(error.description()).contains(misspelt);
         assertThat(error.nextStep()).startsWith("create the topic, or correct its name. Then abort the transaction");
+    }
+
+    @Test
+    void anInitWhoseDiagnosisTimesOutDoesNotBlameTheTransactionTimeout() {
+        assertCanCommit(ready(settings())); // The cluster now has a coordinator.
+        var silent = Stream.of(ApiKey.INIT_PRODUCER_ID, ApiKey.DESCRIBE_CONFIGS)
+                .map(key -> cluster().faults().on(key).everyTime().hold())
+                .toList();
+
+        TxnError error = error(create(withCallTimeout(Duration.ofSeconds(2))).init());
+        silent.forEach(FaultRule::remove);
+
+        assertThat(error.action()).isEqualTo(Action.RETRY_CALL);
+        assertThat(error.message()).doesNotContain("transaction.max.timeout.ms");
+    }
+
+    @Test
+    void aRefusedInitNamesTheMaximumAlsoIfTheSettingsAreForbidden() {
+        cluster().faults().on(ApiKey.DESCRIBE_CONFIGS).everyTime().answerWith(Errors.CLUSTER_AUTHORIZATION_FAILED);
+
+        TxnError error =
+                error(create(settings().transactionTimeout(Duration.ofDays(2))).init());
+
+        assertThat(error.message()).contains("does not exceed the brokers' transaction.max.timeout.ms");
     }
 
     @Test

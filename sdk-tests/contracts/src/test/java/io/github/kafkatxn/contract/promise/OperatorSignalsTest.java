@@ -12,6 +12,7 @@ import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.topic.PartitionEnds;
 import io.github.kafkatxn.metrics.TransactionMetrics;
+import io.github.kafkatxn.processor.RejectedRecordException;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.List;
@@ -35,6 +36,24 @@ class OperatorSignalsTest extends PromiseFixture {
 
     @AutoClose
     private final TransactionMetrics metrics = TransactionMetrics.create(registry);
+
+    @ParameterizedTest
+    @EnumSource(names = {"PROCESSOR", "RECORD_LOOP"})
+    void onlyARejectionWithACauseLogsAStackTrace(ApplicationKind kind) {
+        Topics topics = topics(1);
+        feed(topics, 0, 2);
+        try (var log = new CapturedLog()) {
+            start(withLongTimeouts(withDefaults(kind, topics)).on(topics.input(), (record, outputs) -> {
+                throw record.offset() == 0
+                        ? new RejectedRecordException("on purpose")
+                        : new RejectedRecordException("after a failure", new NumberFormatException("ten"));
+            }));
+            probe().awaitCommittedOffset(topics.group(), topics.partition(0), 2);
+
+            assertThat(log.lines("on purpose")).isNotEmpty().allMatch(line -> line.contains("writing a dead letter"));
+            assertThat(log.lines("Caused by: java.lang.NumberFormatException")).isNotEmpty();
+        }
+    }
 
     @ParameterizedTest
     @EnumSource

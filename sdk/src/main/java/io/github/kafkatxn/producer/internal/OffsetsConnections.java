@@ -8,6 +8,7 @@ import io.github.kafkatxn.internal.wire.BrokerConnections;
 import io.github.kafkatxn.internal.wire.RejectedPartitionsException;
 import io.github.kafkatxn.internal.wire.RetryLoop;
 import io.github.kafkatxn.internal.wire.TransactionalIdentity;
+import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -25,14 +26,14 @@ import org.apache.kafka.common.config.AbstractConfig;
  *
  * <p>Only one call at a time. Another thread may close the connections at any time, which ends a running call.
  */
-public final class TransactionalOffsets {
+public final class OffsetsConnections {
     private final BrokerConnections connections;
     private final GroupCoordinators coordinators;
     private final TopicIds topics;
     private final OffsetMetadataCheck metadata;
     private final RetryLoop retries;
 
-    private TransactionalOffsets(
+    private OffsetsConnections(
             ClientSettings producer, Optional<ProducerMetadata> cluster, Duration maxIdle, KnownTopicIds topicIds) {
         AbstractConfig config = BrokerConnections.config(producer);
         this.connections = BrokerConnections.open(config, cluster);
@@ -51,7 +52,7 @@ public final class TransactionalOffsets {
      * @param cluster the metadata of that client, if it is readable
      * @param topicIds the ids that the producer knows, and the place for those that it learns
      */
-    public static RenewingClient<TransactionalOffsets> of(
+    public static RenewingClient<OffsetsConnections> of(
             String transactionalId,
             ClientSettings producer,
             Optional<ProducerMetadata> cluster,
@@ -59,7 +60,7 @@ public final class TransactionalOffsets {
         Duration maxIdle = maxIdle(producer.values());
         return new RenewingClient<>(
                 "the connection for the offsets of the producer " + transactionalId,
-                () -> new TransactionalOffsets(producer, cluster, maxIdle, topicIds),
+                () -> new OffsetsConnections(producer, cluster, maxIdle, topicIds),
                 offsets -> offsets.connections.metrics(),
                 (offsets, timeout) -> offsets.connections.close(Deadline.in(timeout)));
     }
@@ -86,7 +87,7 @@ public final class TransactionalOffsets {
      * @throws RejectedPartitionsException with the failure of each rejected partition
      * @throws RuntimeException if no broker answered
      */
-    public OffsetsRoute send(
+    public OffsetsPath send(
             TransactionalIdentity producer,
             Map<TopicPartition, OffsetAndMetadata> offsets,
             ConsumerGroupMetadata group,
