@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** The application fails its transaction with {@code Transaction.fail}. */
 @OnCluster(REFERENCE)
 class OwnFailureTest extends ProducerFixture {
-    private static final Exception REASON = new SQLException("the database is down");
+    private final Exception ownFailure = new SQLException("the database is down");
 
     private TransactionalProducer<String, String> producer;
     private String out;
@@ -63,7 +63,7 @@ class OwnFailureTest extends ProducerFixture {
                 ""));
 
         for (Throwable reason : List.of(
-                REASON,
+                ownFailure,
                 new IllegalArgumentException(),
                 new TimeoutException(),
                 new WakeupException(),
@@ -76,7 +76,7 @@ class OwnFailureTest extends ProducerFixture {
             assertThat(error.action()).as("%s", reason).isEqualTo(Action.ABORT_AND_REPLAY);
             assertThat(error.inDoubt()).as("%s", reason).isFalse();
         }
-        assertThat(commitAfterFail(REASON).cause()).isSameAs(REASON);
+        assertThat(commitAfterFail(ownFailure).cause()).isSameAs(ownFailure);
         commitRecord(producer, out, "committed");
         assertThat(probe().committedValues(out)).containsExactly("committed");
     }
@@ -93,7 +93,7 @@ class OwnFailureTest extends ProducerFixture {
     void anEarlierFailureStays() {
         try (var transaction = producer.beginTransaction().orElseThrow()) {
             var unused = transaction.send(new ProducerRecord<>(out, "x".repeat(2_000_000)));
-            transaction.fail(REASON);
+            transaction.fail(ownFailure);
 
             assertThat(error(transaction.commit()).cause()).isInstanceOf(RecordTooLargeException.class);
         }
@@ -107,7 +107,7 @@ class OwnFailureTest extends ProducerFixture {
         try (var transaction = producer.beginTransaction().orElseThrow()) {
             var watchdog = CompletableFuture.runAsync(() -> {
                 held.awaitHit();
-                transaction.fail(REASON);
+                transaction.fail(ownFailure);
                 held.release();
             });
             var unused = transaction.send(new ProducerRecord<>(out, "a"));
@@ -125,7 +125,7 @@ class OwnFailureTest extends ProducerFixture {
         first.commit().orElseThrow();
         var second = beginWithRecord(producer, out, "b");
 
-        first.fail(REASON);
+        first.fail(ownFailure);
 
         assertThat(first.failure()).isEmpty();
         assertThat(second.commit().error()).isEmpty();
