@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.contract.support.KafkaFixture;
-import io.github.kafkatxn.offsets.MisroutingProxy;
+import io.github.kafkatxn.contract.support.MisroutingProxy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.github.kafkatxn.contract.connection;
 
 import io.github.kafkatxn.contract.support.KafkaFixture;
+import io.github.kafkatxn.contract.support.MisroutingProxy;
 import io.github.kafkatxn.internal.time.Deadline;
-import io.github.kafkatxn.offsets.MisroutingProxy;
 import io.github.kafkatxn.producer.TransactionListener;
 import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.result.TxnError;

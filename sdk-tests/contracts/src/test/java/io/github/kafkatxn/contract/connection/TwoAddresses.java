@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.github.kafkatxn.contract.support.MisroutingProxy;
 import io.github.kafkatxn.contract.support.SmallJvm;
 import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
-import io.github.kafkatxn.offsets.MisroutingProxy;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.internal.StableOffsets;
 import java.io.Closeable;

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.contract.support.ClusterProbe;
+import io.github.kafkatxn.contract.support.MisroutingProxy;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
 import io.github.kafkatxn.contract.support.ReferenceClusterTarget;
-import io.github.kafkatxn.offsets.MisroutingProxy;
 import io.github.kafkatxn.result.RecreatedTopicException;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,5 +1,0 @@
-/** Failures of real brokers during a transaction. */
-@NullMarked
-package io.github.kafkatxn.chaos;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package io.github.kafkatxn.share;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-package io.github.kafkatxn.tracing;
-
-class OpenTelemetryHookTest extends TracingContract {
-    @Override
-    RecordHook newHook() {
-        return OpenTelemetryHook.create(sdk);
-    }
-}

@@ -1,5 +1,0 @@
-/** Hooks, traces and copied headers on the reference cluster. */
-@NullMarked
-package io.github.kafkatxn.tracing;
-
-import org.jspecify.annotations.NullMarked;
