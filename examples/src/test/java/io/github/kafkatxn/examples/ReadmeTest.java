@@ -110,7 +110,7 @@ class ReadmeTest {
                 "README.md",
                 "sdk/docs/producer.md",
                 "sdk/docs/processors.md",
-                "sdk/docs/loop.md",
+                "sdk/docs/loops.md",
                 "sdk/docs/pool.md",
                 "sdk/docs/share-acknowledgements.md",
                 "sdk-tests/README.md"
