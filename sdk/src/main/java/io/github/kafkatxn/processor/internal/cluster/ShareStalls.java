@@ -160,15 +160,16 @@ public final class ShareStalls {
     }
 
     private static String describe(TopicPartition partition, Range aborted, int window) {
-        return "The share group receives no further jobs of " + partition + ", because the offsets " + aborted.from()
+        return "The share group receives no further records of " + partition + ", because the offsets " + aborted.from()
                 + " to " + (aborted.to() - 1) + " have only aborted records, and these fill the window of the broker ("
                 + ShareGroupConfig.WINDOW + "=" + window + "). First raise that property of the group with"
                 + " kafka-configs.sh, as far as the brokers allow (4000 by default). It must exceed the records that one"
-                + " transaction has aborted in this partition. If the group still stands, and only if the status of no"
-                + " instance has a job of this partition, stop all instances, and run kafka-share-groups.sh with --topic "
+                + " transaction has aborted in this partition. If the group is still stalled, read the status of each"
+                + " instance. Continue only if none has an unfinished record of this partition."
+                + " Then stop all instances, and run kafka-share-groups.sh with --topic "
                 + ShellWord.of(partition.topic() + ":" + partition.partition()) + " --reset-offsets --to-offset "
                 + aborted.to()
-                + " --execute. That move loses each unfinished job before this offset"
-                + " (see the guide share-groups.md)";
+                + " --execute. That move loses each unfinished record before this offset"
+                + " (see the guide troubleshooting.md)";
     }
 }

@@ -41,7 +41,7 @@ final class AcquiredRecords {
     private static final String REASONS =
             " times, and no member has acknowledged it. The record may have crashed the members that received it,"
                     + " or they were restarted, lost their connection, or could not renew its lock."
-                    + " Or the record is good, and a broker has restarted after its sender had aborted a transaction:"
+                    + " Or the record is good, and a broker has restarted after its producer had aborted a transaction:"
                     + " Kafka then counts deliveries that no member receives (see the guide share-groups.md)";
 
     private record RecordId(TopicPartition partition, long offset) {
