@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
@@ -11,20 +12,19 @@ import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import java.time.Duration;
+import java.util.List;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The broker does not answer a commit in time. The guide about testing shows this test. */
+@WithKafka // starts a new cluster for each test
 @Timeout(120)
 class InDoubtCommitTest {
-
-    // The commit fails if the record was not delivered.
-    @SuppressWarnings("FutureReturnValueIgnored")
     @Test
-    @WithKafka
+    @SuppressWarnings("FutureReturnValueIgnored") // If a record fails, the commit fails.
     void aCommitWithoutAnAnswerIsRepeated(ReferenceCluster kafka) {
+        kafka.createTopics("payments");
         var settings = ProducerSettings.builder()
                 .bootstrapServers(kafka.bootstrapServers())
                 .transactionalId("payments-1")
@@ -34,12 +34,17 @@ class InDoubtCommitTest {
             producer.init().orElseThrow();
             var transaction = producer.beginTransaction().orElseThrow();
             transaction.send(new ProducerRecord<>("payments", "42", "100 EUR"));
+
+            // The broker commits, but holds back its response.
             FaultRule answer = kafka.faults().on(ApiKey.END_TXN).holdAnswer();
-            assertEquals(
-                    Action.RETRY_CALL,
-                    transaction.commit().error().orElseThrow().action());
+            var error = transaction.commit().error().orElseThrow();
+            assertEquals(Action.RETRY_CALL, error.action());
+
             answer.release();
             assertTrue(transaction.commit().isSuccess());
         }
+
+        var payments = kafka.records("payments").stream().map(TopicRecord::value);
+        assertEquals(List.of("100 EUR"), payments.toList());
     }
 }
