@@ -84,7 +84,7 @@ class ReadmeTest {
         String compiled = Files.readString(
                 find(ROOT, Pattern.compile("KotlinPayments\\.kt")).get(0));
 
-        assertThat(all(KOTLIN_BLOCK, ROOT.resolve("sdk/docs/kotlin.md")))
+        assertThat(all(KOTLIN_BLOCK, ROOT.resolve("sdk/docs/other-frameworks.md")))
                 .isNotEmpty()
                 .allSatisfy(block -> assertThat(compiled).contains(block));
     }

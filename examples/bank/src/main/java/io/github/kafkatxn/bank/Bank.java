@@ -32,7 +32,7 @@ public final class Bank {
         StopReason reason;
         try (HikariDataSource dataSource = connect(args[1])) {
             reason = processor(args[0], dataSource)
-                    // The group replaces a crashed instance after 6 s instead of 45 s.
+                    // The group replaces a crashed instance after 6 s instead of 10 s.
                     .consumerProperty("session.timeout.ms", 6_000)
                     .consumerProperty("heartbeat.interval.ms", 500)
                     .build()

@@ -17,7 +17,7 @@ import java.util.List;
 import org.apache.kafka.common.serialization.Serdes;
 import org.reactivestreams.Publisher;
 
-/** The code of the guide "Quarkus and Micronaut". */
+/** The code of the guide other-frameworks.md. */
 @Singleton
 class MicronautPayments implements HealthIndicator {
     static final Topic<String, String> ORDERS = Topic.of("orders", Serdes::String, Serdes::String);

@@ -15,7 +15,7 @@ import org.eclipse.microprofile.health.HealthCheck;
 import org.eclipse.microprofile.health.HealthCheckResponse;
 import org.eclipse.microprofile.health.Readiness;
 
-/** The code of the guide "Quarkus and Micronaut". */
+/** The code of the guide other-frameworks.md. */
 @Singleton
 @Readiness
 class QuarkusPayments implements HealthCheck {
