@@ -20,7 +20,13 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Does the work of {@link LoopApp} with a consumer and the producer, in one transaction for each poll. */
+/**
+ * Does the work of {@link LoopApp} with a consumer and the producer, in one transaction for each poll.
+ *
+ * <p>It recovers in the simplest way: after each action but {@code STOP}, it starts again with new clients. That also
+ * reads the id of the input topic again, but costs a rebalance. {@code PayOrders}, the program of the producer's guide,
+ * follows each action instead, and its consumer stays in the group.
+ */
 public final class ProducerApp {
     public static void main(String[] args) throws InterruptedException {
         Launcher.run(args, ProducerApp::run);

@@ -34,7 +34,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An application to copy: consumes, transforms and produces, and follows each {@link Action} with {@code abort} or
- * {@code recreate()}. Its consumer stays in the group. It reports each error, also those of a recovery.
+ * {@code recreate()}. Its consumer stays in the group.
+ *
+ * <p>It recovers as {@code PayOrders} does, which is shorter. This version handles results instead of exceptions, and
+ * aborts explicitly, so that it can report each error, also those of a repeated call or of a recovery.
  */
 public final class ActionFollower {
     private static final Duration PAUSE = Duration.ofMillis(100);

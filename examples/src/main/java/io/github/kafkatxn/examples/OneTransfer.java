@@ -8,10 +8,19 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Writes a debit and a credit: both, or neither. */
 public final class OneTransfer {
-    @SuppressWarnings("FutureReturnValueIgnored") // If a record fails, the commit fails.
     public static void main(String[] args) {
+        var result = transfer(args.length == 0 ? "localhost:9092" : args[0]);
+        String outcome = result.fold(stats -> "committed", error -> error.action() + ": " + error.message());
+        System.out.println(outcome);
+        if (!result.isSuccess()) {
+            System.exit(1);
+        }
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // If a record fails, the commit fails.
+    static TxnResult<?> transfer(String servers) {
         var settings = ProducerSettings.builder()
-                .bootstrapServers(args.length == 0 ? "localhost:9092" : args[0])
+                .bootstrapServers(servers)
                 .transactionalId("one-transfer")
                 .build();
         try (var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
@@ -20,9 +29,7 @@ public final class OneTransfer {
             transaction.send(new ProducerRecord<>("debits", "A-1", "100"));
             transaction.send(new ProducerRecord<>("credits", "B-1", "100"));
             // Without a response it may be committed already, so repeat() commits again instead of aborting.
-            var result = TxnResult.repeat(transaction::commit, () -> true);
-            String outcome = result.fold(stats -> "committed", error -> error.action() + ": " + error.message());
-            System.out.println(outcome);
+            return TxnResult.repeat(transaction::commit, () -> true);
         }
     }
 }

@@ -52,6 +52,16 @@ class FirstExamplesTest {
     }
 
     @Test
+    void theProducerOfTheReadmeExitsWithAFailureIfTheCommitFails() throws Exception {
+        kafka.faults().on(ApiKey.PRODUCE).topic("credits").answerWith(Errors.TOPIC_AUTHORIZATION_FAILED);
+
+        assertThat(start(OneTransfer.class).waitFor()).isOne();
+
+        assertThat(Files.readAllLines(folder.resolve("output"))).anyMatch(line -> line.startsWith("STOP: "));
+        assertThat(values("debits")).isEmpty();
+    }
+
+    @Test
     void theServiceOfTheReadmePaysAnOrder() throws Exception {
         kafka.produce("orders", "alice", "100");
 

@@ -14,7 +14,7 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** {@link PayOrders} before its move to this library. The guide {@code from-kafka-producer.md} quotes it. */
+/** {@link PayOrders} before its move to this library. The guide {@code migration.md} quotes it. */
 @SuppressWarnings("FutureReturnValueIgnored") // If a record fails, the commit fails.
 final class PayOrdersWithKafkaProducer {
     private final Map<String, Object> producerProperties;
