@@ -109,7 +109,7 @@ public final class Demo {
                             new RowProducer(servers, resources.rows().name(), rows.lines(), outputs, signal)) {
                 reader.start();
                 producer.sendBacklog(BACKLOG);
-                console.line("FAULT  sent a backlog of " + BACKLOG + " rows, of which 1 % fail in each attempt");
+                console.line("FAULT  sent a backlog of " + BACKLOG + " rows, of which the same 1 % always fail");
                 startInstances(servers, arguments.share() ? 3 : 2);
                 process(producer, kafka, resources.letters(servers));
                 instances.forEach(InstanceProcess::stop);
@@ -195,6 +195,7 @@ public final class Demo {
         out.println();
         out.print(Report.table(counters));
         out.println("An instance cannot report the last moments before it is killed, so these sums can be too low.");
+        out.println("They also count the dead letters of the broken version, which were replayed later.");
         out.println();
         if (recordsPerSecond > 0) {
             out.println("full speed: " + recordsPerSecond

@@ -71,8 +71,8 @@ final class DemoFaults {
         console.line("FAULT  deployed a version that fails for every row");
         signal.await("rows wait because of maxDeadLettersInARow", LIMIT, () -> suspended() > 0);
         signal.await("a dead letter of the broken version", LIMIT, outputs::hasLettersToReplay);
-        console.line("       maxDeadLettersInARow=" + Instance.MAX_DEAD_LETTERS_IN_A_ROW
-                + " makes further rows wait; deploying the good version");
+        console.line("       after " + Instance.MAX_DEAD_LETTERS_IN_A_ROW
+                + " dead letters in a row, further rows wait; deploying the good version");
         deploy(Version.GOOD);
         // No other group reads the rows, so the replay needs no retry topic.
         long replayed = letters.replayToInputTopics(LetterFilter.all().exception(Version.BUG))

@@ -26,7 +26,8 @@ final class LateMarker {
     private LateMarker() {}
 
     static void run(PrintStream out) throws InterruptedException {
-        out.println("KIP-1228: a late commit marker cannot commit the next transaction. Only the brokers must be new.");
+        out.println(
+                "KIP-1228: brokers end a transaction with a marker. A late one cannot commit the next transaction.");
         out.println("  A is committed. A late copy of its marker arrives while B is being written. Then B is aborted.");
         play(out, 1, Errors.NONE, List.of("A", "B"));
         play(out, 2, Errors.INVALID_PRODUCER_EPOCH, List.of("A"));

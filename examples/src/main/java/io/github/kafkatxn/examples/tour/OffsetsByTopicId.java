@@ -36,7 +36,8 @@ final class OffsetsByTopicId {
 
     static void run(PrintStream out) throws Exception {
         out.println("KIP-1319: offsets carry the topic id, so an old offset cannot skip records of a recreated topic.");
-        out.println("  A service pays order A and reads B. Then its input is deleted, and created again with X, Y, Z.");
+        out.println(
+                "  A service pays order A. Then its input is deleted, with unpaid B, and created again with X, Y, Z.");
         play(out, "New broker", 6, "v6 by topic id", Errors.UNKNOWN_TOPIC_ID);
         play(out, "Older broker", 5, "v5 by name", Errors.NONE);
     }
@@ -85,7 +86,7 @@ final class OffsetsByTopicId {
             var paid =
                     kafka.records("payments").stream().map(TopicRecord::value).toList();
             out.printf(
-                    "    commit returns %s. After abort and rewind, none is skipped: %s%n",
+                    "    commit returns %s. It aborts, seeks back, and has paid %s%n",
                     action, expect(List.of("A", "X", "Y", "Z"), paid));
         }
     }

@@ -40,7 +40,8 @@ public final class Tour {
     }
 
     static boolean run(List<Scene> scenes, Duration limit, PrintStream out, PrintStream err) {
-        out.println("A tour of four KIPs. Each result below comes from a real call to a test cluster in this JVM.");
+        out.println(
+                "A tour of four KIPs. Each result is from a real call to the reference cluster, a Kafka in this JVM.");
         var log = new ByteArrayOutputStream();
         PrintStream original = System.err;
         System.setErr(new PrintStream(log, true, UTF_8));

@@ -78,7 +78,8 @@ final class TypedResults {
             kafka.faults().on(ApiKey.PRODUCE).answerWith(Errors.INVALID_PRODUCER_ID_MAPPING);
             result = expect("ApplicationRecoverable, RECREATE", text(pay(producer, "C")));
             try (var next = repeat(producer::recreate, () -> true).orElseThrow()) {
-                out.printf(ROW, "producer id expires at C", result, "new producer, send C: " + success(pay(next, "C")));
+                out.printf(
+                        ROW, "sending C: the id expires", result, "new producer, send C: " + success(pay(next, "C")));
 
                 kafka.faults().on(ApiKey.PRODUCE).answerWith(Errors.TOPIC_AUTHORIZATION_FAILED);
                 result = expect("InvalidConfiguration, STOP", text(pay(next, "D")));

@@ -16,6 +16,7 @@ import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnException;
+import java.net.ConnectException;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -87,6 +88,14 @@ class OwnFailureTest extends ProducerFixture {
 
         assertThat(error.action()).isEqualTo(Action.STOP);
         assertThat(error.recordLevel()).isTrue();
+    }
+
+    @Test
+    void aSerializerThatCannotReachItsRegistryDoesNotCallTheRecordInvalid() {
+        TxnError error = commitAfterFail(new SerializationException("no schema", new ConnectException("refused")));
+
+        assertThat(error.action()).isEqualTo(Action.ABORT_AND_REPLAY);
+        assertThat(error.recordLevel()).isFalse();
     }
 
     @Test
