@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -43,7 +44,7 @@ class BrokerErrorsTest {
     private static final List<String> ORDERS = List.of("a", "b", "c", "d", "e", "f");
 
     private static final Path GUIDE = Path.of("..", "sdk", "docs", "reference", "broker-errors.md");
-    private static final String TABLE = "| request | errors | actions |\n|---|---|---|\n";
+    private static final String TABLE = "| error | request: action |\n|---|---|\n";
     private static final Pattern ADVICE = Pattern.compile("change (.*?)(?: before trying again|, then create)");
 
     @Test
@@ -105,22 +106,25 @@ class BrokerErrorsTest {
         }
     }
 
-    /** One line for all errors of a request with the same actions. */
+    /** One row for each error, in which the requests with the same actions share a line. */
     private static String table(List<FaultRun> version1, List<FaultRun> version2) {
         Map<String, String> actions2 =
                 version2.stream().collect(Collectors.toMap(FaultRun::id, BrokerErrorsTest::actions));
-        Map<String, List<String>> errors = new LinkedHashMap<>();
+        Map<String, Map<String, List<String>>> errors = new TreeMap<>();
         for (FaultRun run : version1) {
             if (!Failure.WITHOUT_RESPONSE.contains(run.failure())) {
                 String actions = actions(run);
                 String with2 = actions2.getOrDefault(run.id(), actions);
                 String both = with2.equals(actions) ? actions : with2 + "; with transaction version 1 " + actions;
-                errors.computeIfAbsent("| " + run.request() + " | %s | " + both + " |\n", line -> new ArrayList<>())
-                        .add("`" + run.failure().name() + "`");
+                errors.computeIfAbsent(run.failure().name(), error -> new LinkedHashMap<>())
+                        .computeIfAbsent(both, line -> new ArrayList<>())
+                        .add(run.request().toString());
             }
         }
         StringBuilder table = new StringBuilder(TABLE);
-        errors.forEach((line, names) -> table.append(line.formatted(String.join(", ", names))));
+        errors.forEach((error, requests) -> table.append(requests.entrySet().stream()
+                .map(line -> String.join(", ", line.getValue()) + ": " + line.getKey())
+                .collect(Collectors.joining("<br>", "| `" + error + "` | ", " |\n"))));
         return table.toString();
     }
 
@@ -132,7 +136,7 @@ class BrokerErrorsTest {
 
     private static String action(TxnError error) {
         Matcher advice = ADVICE.matcher(error.message());
-        return "`" + error.action() + "`" + (advice.find() ? ": change " + advice.group(1) : "");
+        return "`" + error.action() + "`" + (advice.find() ? ". Change " + advice.group(1) : "");
     }
 
     private static void assertGuideHas(String table) throws IOException {

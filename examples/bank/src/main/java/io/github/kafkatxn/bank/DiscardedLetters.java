@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * After a restore, lists the discarded dead letters of a group, which {@code DeadLetters} does not show. Changes
- * nothing. The reference page dead-letters.md has the format of the state topic.
+ * nothing. The reference page formats.md has the format of the state topic.
  */
 public final class DiscardedLetters {
     /** The number of offsets in one entry of the state topic. */

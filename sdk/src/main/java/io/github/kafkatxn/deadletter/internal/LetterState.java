@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The replays and discards of one group in one dead-letter topic, and their format in the state topic. The reference
- * page dead-letters.md describes that format. Uses no client.
+ * page formats.md describes that format. Uses no client.
  *
  * <p>One entry has two bits for each of 4,096 offsets. So a million offsets need 245 entries, and at most 250 kB of
  * memory.

@@ -17,7 +17,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
- * Converts between claims and the records of one ledger topic. {@code reference/ledger.md} describes the format. Every
+ * Converts between claims and the records of one ledger topic. {@code reference/formats.md} describes the format. Every
  * later version must read it.
  *
  * @param group the share group that owns the ledger
