@@ -40,7 +40,7 @@ class ReadmeTest {
             + "|ShareWorker|ShareWorkerMockTest|PayOrders|PayOrdersWithKafkaProducer|ProducerRecipesTest"
             + "|Bank|BookedIds|MissingOutputs|BankOnMySqlContract"
             + "|LocalKafka|OrderController|PaymentsApplication|SerdesContract|SerdesGuideTest|DatabaseTest"
-            + "|AgentApplication|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|Payments|PaymentsCheckTest"
+            + "|AgentApplication|SecurePayment|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|Payments|PaymentsCheckTest"
             + "|Invoices|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
 
     private static final StringBuilder COMPILED = new StringBuilder();
@@ -112,6 +112,7 @@ class ReadmeTest {
                 "sdk/docs/processors.md",
                 "sdk/docs/loops.md",
                 "sdk/docs/pool.md",
+                "sdk/docs/security.md",
                 "sdk/docs/share-acknowledgements.md",
                 "sdk-tests/README.md"
             })

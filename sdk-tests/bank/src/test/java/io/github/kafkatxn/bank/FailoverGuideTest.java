@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Follows the procedures of failover.md, and counts the bookings and the receipts. */
+/** Follows the procedures of restore.md and move.md, and counts the bookings and the receipts. */
 @Tag("exhaustive")
 class FailoverGuideTest extends FailoverFixture {
     @Test

@@ -15,7 +15,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** The steps of "Restore the database" in failover.md. A test supplies only the knowledge of the operator. */
+/** The steps of "Restore the database" in restore.md. A test supplies only the knowledge of the operator. */
 final class RestoreSteps {
     private final Site site;
     private final JdbcTemplate jdbc;

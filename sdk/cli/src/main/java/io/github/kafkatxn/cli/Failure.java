@@ -44,7 +44,7 @@ final class Failure extends RuntimeException {
         return new Failure(
                 Exit.FAILED,
                 cause instanceof AuthorizationException
-                        ? text + ". An ACL is missing; the guide command-line.md lists them"
+                        ? text + ". An ACL is missing; the guide security.md lists them"
                         : text);
     }
 

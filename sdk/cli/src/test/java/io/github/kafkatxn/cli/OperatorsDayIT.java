@@ -47,16 +47,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Lives the day of the guide with the packaged jar, on Apache Kafka with SASL. The commands, their output and the ACLs
- * of the operator come from the guide. The real output is in {@code target/operators-day.txt}.
+ * Lives the day of the guide with the packaged jar, on Apache Kafka with SASL. The commands and their output come from
+ * that guide, and the ACLs of the operator from security.md. The real output is in {@code target/operators-day.txt}.
  */
 @Tag("exhaustive")
 class OperatorsDayIT {
     private static final Topic<String, String> ORDERS = Topic.of("orders", Serdes::String, Serdes::String);
     private static final Topic<String, String> PAYMENTS = Topic.of("payments", Serdes::String, Serdes::String);
     private static final Pattern STEP = Pattern.compile("(?m)^\\$ kafka-txn (.*)\n((?:(?!\\$ |```).*\n)*)");
-    private static final Pattern ACL =
-            Pattern.compile("(?m)^\\| (topic|group|transactional id) `([^`]+)`.*?\\|(.*)\\|(.*)\\|$");
+    private static final Pattern ACL = Pattern.compile(
+            "(?m)^\\| an operator who (\\w+) \\| (topic|group|transactional id) `([^`]+)`.*?\\|(.*?)\\|");
     private static final Pattern TOPIC_ID = Pattern.compile("(?<=\\b\\d-\\d-)[\\w-]{22}");
 
     @AutoClose
@@ -96,7 +96,7 @@ class OperatorsDayIT {
         login(kafka.clientConfig("operator").get("sasl.jaas.config").toString());
         tool("status " + group).fails(Exit.FAILED, "group payment-service", "ACL");
         tool("letters count " + letters).fails(Exit.FAILED, "topic orders-dead", "authorization");
-        grantTheAclsOfTheGuide(3);
+        grantTheAclsOfAnOperatorWho("looks");
 
         try (var processor = deploy(false)) {
             order("alice", "100");
@@ -116,7 +116,7 @@ class OperatorsDayIT {
             awaitPosition(processor, 6);
             step("letters replay");
             tool("letters discard --all --execute " + letters).fails(Exit.FAILED, "orders-dead-state", "uthoriz");
-            grantTheAclsOfTheGuide(4);
+            grantTheAclsOfAnOperatorWho("replays");
             tool("letters replay --all --execute --replay-topic unused " + letters)
                     .fails(Exit.FAILED, "unused", "uthoriz");
             step("letters replay");
@@ -243,18 +243,18 @@ class OperatorsDayIT {
                 acl("service", ResourceType.TRANSACTIONAL_ID, "payment-service/", WRITE)));
     }
 
-    /** @param column 3 for the ACLs to look, 4 for those to change */
-    private void grantTheAclsOfTheGuide(int column) {
+    private void grantTheAclsOfAnOperatorWho(String task) throws IOException {
         List<AclBinding> acls = new ArrayList<>();
-        ACL.matcher(guide)
+        ACL.matcher(Files.readString(Path.of("../docs/security.md")))
                 .results()
+                .filter(row -> row.group(1).equals(task))
                 .forEach(row -> Pattern.compile("[A-Z]\\w+")
-                        .matcher(row.group(column))
+                        .matcher(row.group(4))
                         .results()
                         .forEach(operation -> acls.add(acl(
                                 "operator",
-                                ResourceType.fromString(row.group(1).replace(' ', '_')),
-                                row.group(2),
+                                ResourceType.fromString(row.group(2).replace(' ', '_')),
+                                row.group(3),
                                 AclOperation.fromString(operation.group().replaceAll("(?<=.)(?=[A-Z])", "_"))))));
         grant(acls);
     }

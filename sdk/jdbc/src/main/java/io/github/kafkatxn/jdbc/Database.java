@@ -135,7 +135,7 @@ public final class Database {
     /**
      * Reads the outputs that a {@link JdbcTransform} had stored when its group moved to another cluster. No processor
      * sends them any more. <b>Kafka may have some of them already,</b> so send only those that it lacks, as the guide
-     * failover.md shows. Changes nothing.
+     * move.md shows. Changes nothing.
      *
      * <p>The list also has the retry records and dead letters of inputs that have failed. Do not send those: such an
      * input has changed nothing, and the group reads it again in the new cluster.

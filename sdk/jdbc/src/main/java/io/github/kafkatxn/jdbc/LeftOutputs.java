@@ -37,6 +37,6 @@ record LeftOutputs(String group, String topicId) {
                 .orElseThrow(() -> new IllegalArgumentException("The table " + sql.tablePrefix()
                         + "positions does not show that the group " + group + " has moved away from the topic id '"
                         + topicId + "'. Pass the id that the input topic had in the old cluster, and accept the move"
-                        + " first; see failover.md"));
+                        + " first; see move.md"));
     }
 }

@@ -87,7 +87,7 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
         if (!ids.isEmpty()) {
             LOG.warn(
                     "The table {}outputs contains outputs of {}-{} from before the topic was deleted or moved (topic ids {}). The group {}"
-                            + " does not send them. Send those that Kafka lacks (see failover.md), then delete the rows",
+                            + " does not send them. Send those that Kafka lacks (see move.md), then delete the rows",
                     sql.tablePrefix(),
                     topic,
                     partition,

@@ -65,7 +65,7 @@ record TopicRows(String group, String topicId, String topic) {
     /** The processor replaces this message with one for all topics of its cluster. */
     ConfigException left(String tablePrefix) {
         return new ConfigException("The group " + group + " has moved away from this topic " + topic + " (id " + topicId
-                + "). Check bootstrap.servers, and read failover.md before you run `"
+                + "). Check bootstrap.servers, and read move.md before you run `"
                 + returnCommand(tablePrefix, group, topicId) + "`");
     }
 

@@ -14,8 +14,7 @@ import org.apache.kafka.common.errors.UnknownServerException;
 /** Creates the exceptions of {@code DeadLetters}. */
 final class LetterFailures {
     private static final String REPEAT = "Check the brokers, and repeat the call";
-    private static final String CHANGE =
-            "Check the settings and the permissions; the reference page dead-letters.md lists them";
+    private static final String CHANGE = "Check the settings and the permissions; the guide security.md lists the ACLs";
 
     private LetterFailures() {}
 
