@@ -20,6 +20,10 @@ final class ImplicitAborts {
         silent = true;
     }
 
+    boolean isSilent() {
+        return silent;
+    }
+
     /**
      * Warns of an aborted transaction that was not empty.
      *

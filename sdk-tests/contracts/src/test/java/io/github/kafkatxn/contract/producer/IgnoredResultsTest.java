@@ -14,14 +14,15 @@ import io.github.kafkatxn.contract.support.ProducerFixture;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionPool;
 import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.producer.internal.ProducerAccess;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnResult;
 import io.github.resilience4j.retry.RetryConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -154,6 +155,29 @@ class IgnoredResultsTest extends ProducerFixture {
     }
 
     @Test
+    void aPartOfTheLibraryReportsAnUnansweredAbortItself() {
+        var settings = withCallTimeout(Duration.ofSeconds(1)).build();
+        var producer = closeAfterTest(
+                ProducerAccess.<String, String>create(settings, StringSerializer::new, StringSerializer::new));
+        TxnResult.repeat(producer::init, () -> true).orElseThrow();
+        var transaction = producer.beginTransaction().orElseThrow();
+        transaction.send(new ProducerRecord<>(out, "a"));
+        FaultRule held = cluster().faults().on(ApiKey.END_TXN).everyTime().holdAnswer();
+        eventually("the record")
+                .until(() -> !cluster()
+                        .requests()
+                        .on(ApiKey.PRODUCE)
+                        .topic(out)
+                        .list()
+                        .isEmpty());
+
+        assertThat(transaction.abort().action()).contains(Action.RETRY_CALL);
+        held.remove();
+
+        assertThat(log.lines("abort failed")).isEmpty();
+    }
+
+    @Test
     void aPoolWarnsOnceOfEachKindOfFailedBatch() {
         try (var pool = pool()) {
             assertThat(send(pool, TOO_LARGE)).isInstanceOf(BatchResult.NotCommitted.class);
@@ -217,15 +241,16 @@ class IgnoredResultsTest extends ProducerFixture {
         assertThat(error.nextStep()).startsWith("create the topic, or correct its name. Then abort the transaction");
     }
 
-    @Test
-    void anInitWhoseDiagnosisTimesOutDoesNotBlameTheTransactionTimeout() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anInitThatTimesOutDoesNotBlameTheTransactionTimeout(boolean settingsAreForbidden) {
         assertCanCommit(ready(settings())); // The cluster now has a coordinator.
-        var silent = Stream.of(ApiKey.INIT_PRODUCER_ID, ApiKey.DESCRIBE_CONFIGS)
-                .map(key -> cluster().faults().on(key).everyTime().hold())
-                .toList();
+        cluster().faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().hold();
+        var settings = cluster().faults().on(ApiKey.DESCRIBE_CONFIGS).everyTime();
+        var unused = settingsAreForbidden ? settings.answerWith(Errors.CLUSTER_AUTHORIZATION_FAILED) : settings.hold();
 
         TxnError error = error(create(withCallTimeout(Duration.ofSeconds(2))).init());
-        silent.forEach(FaultRule::remove);
+        cluster().faults().clear();
 
         assertThat(error.action()).isEqualTo(Action.RETRY_CALL);
         assertThat(error.message()).doesNotContain("transaction.max.timeout.ms");

@@ -8,6 +8,7 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProducerFixture;
+import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
@@ -84,10 +85,14 @@ class OwnFailureTest extends ProducerFixture {
 
     @Test
     void aReasonThatCallsARecordInvalidStops() {
-        TxnError error = commitAfterFail(new SerializationException("no amount"));
+        for (Throwable reason :
+                List.of(new SerializationException("no amount"), new RejectedRecordException("no amount"))) {
+            TxnError error = commitAfterFail(reason);
 
-        assertThat(error.action()).isEqualTo(Action.STOP);
-        assertThat(error.recordLevel()).isTrue();
+            assertThat(error.action()).as("%s", reason).isEqualTo(Action.STOP);
+            assertThat(error.recordLevel()).isTrue();
+            assertThat(error.message()).contains("no amount", "dead letter").doesNotContain("serializer");
+        }
     }
 
     @Test
