@@ -79,6 +79,17 @@ class ClientSettingsTest {
     }
 
     @Test
+    void aRenewalArrivesWhileAnotherEntryOfTheSamePropertyIsMissing() throws IOException {
+        write("secret", "old");
+        write("note", "unused");
+        ClientSettings settings = ClientSettings.of(properties(Map.of(JAAS, "password=${secret} note=${note}")));
+        write("secret", "new");
+        delete("note");
+
+        assertThat(settings.forNewClient()).containsEntry(JAAS, "password=new note=unused");
+    }
+
+    @Test
     void aPasswordMayLookLikeAVariable() throws IOException {
         write("secret", "old");
         ClientSettings settings = ClientSettings.of(properties(Map.of(JAAS, "${secret}")));
