@@ -17,8 +17,10 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -42,6 +44,7 @@ abstract class FailoverFixture {
     volatile boolean hasIds = true;
     volatile IntPredicate fails = id -> false;
     volatile IntPredicate rejects = id -> false;
+    volatile Predicate<ConsumerRecord<?, ?>> rejectsRecord = record -> false;
 
     @BeforeEach
     void createTables() throws SQLException {
@@ -67,7 +70,7 @@ abstract class FailoverFixture {
     ProcessorBuilder<ExactlyOnceProcessor> bank(Site site) {
         return bank(site, (connection, transfer, outputs) -> {
             int id = Integer.parseInt(transfer.key());
-            if (rejects.test(id)) {
+            if (rejects.test(id) || rejectsRecord.test(transfer)) {
                 throw new RejectedRecordException("never");
             }
             if (fails.test(id)) {

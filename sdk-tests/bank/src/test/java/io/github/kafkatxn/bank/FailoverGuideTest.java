@@ -449,6 +449,39 @@ class FailoverGuideTest extends FailoverFixture {
         assertThat(old.receipts()).containsOnlyOnce("60", "70", "80").doesNotContainAnyElementsOf(unwanted);
     }
 
+    /** The operator has replayed the first dead letter of 90, and discarded the second. The replay still waits. */
+    @Test
+    void aDiscardedTransferWhoseEarlierCopyWaitsInARetryTopicIsApplied() throws Exception {
+        rejectSixAfterTheBackup();
+        old.transfer(90, 91);
+        finish(old);
+        old.letters().build().discard(LetterFilter.all().matching(letter -> letter.inputOffset() == 120));
+        old.letters().retryTopic("retries").build().replay(keys("90"));
+        rejects = id -> false;
+        restore();
+
+        rewindWithoutDiscarded();
+
+        assertApplied(ids(0, 120));
+    }
+
+    @Test
+    void aDiscardedTransferThatWasSentAgainWithAnotherAmountGetsThatAmount() throws Exception {
+        backUp();
+        old.kafka.produce("transfers", "0", "1,2,9999");
+        rejects = id -> true;
+        finish(old);
+        old.letters().build().discard(LetterFilter.all());
+        rejects = id -> false;
+        old.transfer(0, 1);
+        finish(old);
+        restore();
+
+        rewindWithoutDiscarded();
+
+        assertApplied(ids(0, 1));
+    }
+
     /** The backup has booked 0, whose receipt has expired. The operator has discarded a later copy. */
     @Test
     void anIdThatTheTableHadAlreadyIsNotDeleted() throws Exception {
@@ -477,6 +510,7 @@ class FailoverGuideTest extends FailoverFixture {
     private void rewindWithoutDiscarded() throws Exception {
         RestoreSteps steps = steps(old);
         steps.rewind();
+        rejectsRecord = steps.correctedRecords();
         Set<String> inserted = steps.insertDiscardedIds();
         finish(old);
         steps.deleteIds(inserted);

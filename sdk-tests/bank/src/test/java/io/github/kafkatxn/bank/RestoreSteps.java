@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -23,6 +24,7 @@ final class RestoreSteps {
     private Map<TopicPartition, Long> startOffsets = Map.of();
     private boolean knowsStart = true;
     private long time;
+    private Map<TopicPartition, Long> offsetsOfStep2 = Map.of();
 
     /** For a group that has used its transform since the earliest offsets, and whose positions are all trusted. */
     RestoreSteps(Site site, JdbcTemplate jdbc) {
@@ -51,7 +53,8 @@ final class RestoreSteps {
     /** Steps 2 to 6. Returns the partitions that need a second round, because Kafka lacks their stored outputs. */
     Set<TopicPartition> rewind() throws Exception {
         Set<TopicPartition> postponed = new HashSet<>();
-        for (var each : site.partitionOffsets().entrySet()) {
+        offsetsOfStep2 = site.partitionOffsets();
+        for (var each : offsetsOfStep2.entrySet()) {
             TopicPartition partition = each.getKey();
             long position = highestOffset("kafka_txn_positions", partition).orElse(-1L);
             boolean trusted = position != -2 && !distrusted.test(partition);
@@ -95,14 +98,11 @@ final class RestoreSteps {
     }
 
     /**
-     * Step 7. A receipt, an open dead letter or a further input shows that the operator has discarded only a copy of a
-     * message. Returns the inserted ids.
+     * Step 7. A receipt, an open dead letter, a further input or a waiting retry shows that the operator has discarded
+     * only a copy of a message. Returns the inserted ids.
      */
     Set<String> insertDiscardedIds() throws Exception {
-        List<Line> lines =
-                DiscardedLetters.list(site.servers, "bank", "transfers-dead", "transfers-dead-state").stream()
-                        .map(discarded -> Line.of(discarded.line()))
-                        .toList();
+        List<Line> lines = discardedLines();
         Set<String> wanted = new HashSet<>(site.receipts());
         site.letters().build().visit(LetterFilter.all(), open -> {
             wanted.add(new String(open.record().key(), UTF_8));
@@ -113,6 +113,11 @@ final class RestoreSteps {
                 wanted.add(input.key());
             }
         }
+        for (TopicRecord retry : site.kafka.records("retries")) {
+            if (retry.offset() >= offsetsOfStep2.getOrDefault(new TopicPartition("retries", retry.partition()), 0L)) {
+                wanted.add(retry.key());
+            }
+        }
         Set<String> inserted = new HashSet<>();
         for (Line line : lines) {
             if (!wanted.contains(line.id()) && insert(line)) {
@@ -120,6 +125,26 @@ final class RestoreSteps {
             }
         }
         return inserted;
+    }
+
+    /** Step 7. Returns the discarded records that the transform must reject, because a copy has other content. */
+    Predicate<ConsumerRecord<?, ?>> correctedRecords() throws Exception {
+        List<TopicRecord> inputs = site.kafka.records("transfers");
+        List<Line> corrected = discardedLines().stream()
+                .filter(line -> inputs.stream()
+                        .anyMatch(input ->
+                                line.id().equals(input.key()) && !line.content().equals(input.value())))
+                .toList();
+        return record -> corrected.stream()
+                .anyMatch(line -> line.topic().equals(record.topic())
+                        && line.partition() == record.partition()
+                        && line.offset() == record.offset());
+    }
+
+    private List<Line> discardedLines() throws Exception {
+        return DiscardedLetters.list(site.servers, "bank", "transfers-dead", "transfers-dead-state").stream()
+                .map(discarded -> Line.of(discarded.line()))
+                .toList();
     }
 
     private boolean insert(Line line) {
