@@ -27,6 +27,7 @@ public final class PaymentProcessor {
         return ExactlyOnceProcessor.builder(servers, "payment-service")
                 .on(ORDERS, PaymentProcessor::pay)
                 .deadLetterTopic("orders-dead")
+                .replayTopic("payment-service-replays") // An operator can send a dead letter back through it.
                 .maxDeadLettersInARow(10);
     }
 

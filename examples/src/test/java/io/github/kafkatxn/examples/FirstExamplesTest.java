@@ -39,7 +39,7 @@ class FirstExamplesTest {
     @BeforeEach
     void createTopics(ReferenceCluster started) {
         kafka = started;
-        kafka.createTopics("orders", "payments", "orders-dead", "debits", "credits");
+        kafka.createTopics("orders", "payments", "orders-dead", "payment-service-replays", "debits", "credits");
     }
 
     @Test

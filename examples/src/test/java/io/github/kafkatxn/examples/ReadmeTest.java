@@ -108,12 +108,12 @@ class ReadmeTest {
     @ValueSource(
             strings = {
                 "README.md",
+                "sdk/docs/getting-started.md",
                 "sdk/docs/producer.md",
                 "sdk/docs/processors.md",
                 "sdk/docs/loops.md",
                 "sdk/docs/pool.md",
                 "sdk/docs/security.md",
-                "sdk/docs/share-acknowledgements.md",
                 "sdk-tests/README.md"
             })
     void theFirstJavaBlockIsAWholeFile(String page, @TempDir Path project) throws IOException {

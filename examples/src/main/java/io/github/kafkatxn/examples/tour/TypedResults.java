@@ -89,7 +89,7 @@ final class TypedResults {
     }
 
     private static TxnResult<?> pay(TransactionalProducer<String, String> producer, String payment) {
-        try (var transaction = producer.beginTransaction().orElseThrow()) { // Its end aborts a failed transaction.
+        try (var transaction = producer.beginTransaction().orElseThrow()) { // close() aborts unless it was committed.
             transaction.send(new ProducerRecord<>("payments", payment));
             return repeat(transaction::commit, () -> true);
         }

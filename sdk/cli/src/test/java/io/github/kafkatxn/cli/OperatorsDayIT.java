@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.github.kafkatxn.apache.ApacheKafka;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.Topic;
 import java.io.File;
 import java.io.IOException;
@@ -85,7 +86,7 @@ class OperatorsDayIT {
     OperatorsDayIT() throws IOException {}
 
     @Test
-    void aBrokenDeploymentIsFoundAndRepaired() throws Exception {
+    void aWronglyRejectedOrderIsFoundAndReplayed() throws Exception {
         createTopicsAndTheAclsOfTheService();
         login(
                 "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"operator\" password=\"wrong-horse\";");
@@ -99,21 +100,19 @@ class OperatorsDayIT {
         grantTheAclsOfAnOperatorWho("looks");
 
         try (var processor = deploy(false)) {
-            order("alice", "100");
-            order("bob", "12,50");
-            awaitPosition(processor, 2);
+            order("bob", "200");
+            order("carol", "-5");
+            order("dave", "ten");
+            awaitPosition(processor, 3);
         }
-        Stream.of("carol", "dave", "erin", "frank").forEach(customer -> order(customer, "200"));
-        try (var processor = deploy(true)) {
-            awaitPosition(processor, 4);
-        }
+        order("erin", "300");
         step("status");
         step("letters count");
         step("letters list");
         step("letters show");
 
-        try (var processor = deploy(false)) {
-            awaitPosition(processor, 6);
+        try (var processor = deploy(true)) {
+            awaitPosition(processor, 4);
             step("letters replay");
             tool("letters discard --all --execute " + letters).fails(Exit.FAILED, "orders-dead-state", "uthoriz");
             grantTheAclsOfAnOperatorWho("replays");
@@ -121,7 +120,7 @@ class OperatorsDayIT {
                     .fails(Exit.FAILED, "unused", "uthoriz");
             step("letters replay");
             step("letters discard");
-            assertPaid("alice", "erin", "frank", "carol", "dave");
+            assertPaid("bob", "erin", "carol");
         }
 
         assertThatAnOpenTransactionIsShown();
@@ -175,17 +174,16 @@ class OperatorsDayIT {
                 "\ufeffsecurity.protocol=SASL_PLAINTEXT\r\nsasl.mechanism=PLAIN\r\nsasl.jaas.config=" + jaas + "\r\n");
     }
 
-    private ExactlyOnceProcessor deploy(boolean broken) {
+    private ExactlyOnceProcessor deploy(boolean paysRefunds) {
         var builder = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "payment-service")
                 .deadLetterTopic("orders-dead")
                 .replayTopic("payment-service-replays")
-                .maxDeadLettersInARow(2)
-                .maxAttempts(1)
                 .on(ORDERS, (order, outputs) -> {
-                    if (broken) {
-                        throw new IllegalStateException("no rate for EUR");
+                    long cents = Long.parseLong(order.value());
+                    if (cents <= 0 && !paysRefunds) {
+                        throw new RejectedRecordException("the amount is not positive");
                     }
-                    outputs.send(PAYMENTS, order.key(), "paid " + Integer.parseInt(order.value()));
+                    outputs.send(PAYMENTS, order.key(), "paid " + cents);
                 });
         kafka.clientConfig("service").forEach(builder::clientProperty);
         ExactlyOnceProcessor processor = builder.build();
@@ -212,7 +210,7 @@ class OperatorsDayIT {
             producer.beginTransaction();
             Letters.get(producer.send(new ProducerRecord<>("orders", "grace", "300")));
 
-            assertThat(tool("status " + group).ok()).containsPattern("open transaction of producer \\d+ at offset 6");
+            assertThat(tool("status " + group).ok()).containsPattern("open transaction of producer \\d+ at offset 4");
         }
     }
 

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 class ProducerResultsTest extends ProducerFixture {
     private static final Duration LONG = Duration.ofSeconds(30);
 
-    /** This test and the next four produce the examples in the table of the guide {@code producer.md}. */
+    /** This test and the next four produce the examples in the categories of {@code broker-errors.md}. */
     @Test
     void aCommitThatHasTimedOutIsRetriable() {
         Transaction<String, String> transaction = withRecord(withShortCommit(), topic("out"));
