@@ -57,7 +57,8 @@ class ApiVersionsTest {
             assertThat(offered)
                     .withFailMessage(
                             "The cluster now offers %s, but %s has %s. Read these handlers beside Kafka's definitions of"
-                                    + " the request and the response. Implement each new version, or name what is left"
+                                    + " the request and the response (common/message/*.json in the jar of kafka-clients)."
+                                    + " Implement each new version, or name what is left"
                                     + " out in the Javadoc, or limit versions(). Then update the file.",
                             without(offered, reviewed), REVIEWED, without(reviewed, offered))
                     .containsExactlyInAnyOrderElementsOf(reviewed);
