@@ -55,7 +55,7 @@ import org.junit.jupiter.api.io.TempDir;
 class OperatorsDayIT {
     private static final Topic<String, String> ORDERS = Topic.of("orders", Serdes::String, Serdes::String);
     private static final Topic<String, String> PAYMENTS = Topic.of("payments", Serdes::String, Serdes::String);
-    private static final Pattern STEP = Pattern.compile("(?m)^\\$ kafka-txn (.*)\n((?:(?!\\$ |```).*\n)*)");
+    private static final Pattern STEP = Pattern.compile("(?m)^\\$ kafka-txn (.*)\n((?:(?!\\$ |```|\n# ).*\n)*)");
     private static final Pattern ACL = Pattern.compile(
             "(?m)^\\| an operator who (\\w+) \\| (topic|group|transactional id) `([^`]+)`.*?\\|(.*?)\\|");
     private static final Pattern TOPIC_ID = Pattern.compile("(?<=\\b\\d-\\d-)[\\w-]{22}");
