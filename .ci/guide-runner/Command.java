@@ -36,7 +36,8 @@ enum Command {
         return Stream.of(values())
                 .filter(command -> command.pattern.matcher(line).matches())
                 .findFirst()
-                .orElseThrow(() -> new Mismatch("This command is unknown. See .ci/guide-runner/Command.java."));
+                .orElseThrow(
+                        () -> new Mismatch(".ci/guide-runner/Command.java does not list this command:\n$ " + text));
     }
 
     boolean needsServer() {
