@@ -4,19 +4,20 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Decides how many further records a member of a share group acquires while it still has some. It acquires more only if
- * slow or failed records leave workers idle. If all records are quick, it commits them first, so that one transaction
- * has all records of a poll.
+ * Decides how many further records a member of a share group acquires while earlier ones are still uncommitted. It
+ * acquires more only if slow or failed records leave workers idle. If all records are quick, it commits them first, so
+ * that one transaction has all records of a poll.
  *
  * <p>The member acquires nothing while it has as many uncommitted results as workers, because the brokers are then slow
- * or unavailable. It also acquires nothing while a record has not started, for example one that may have crashed
- * earlier members and must run alone. Another crash would raise the delivery count of each new record too.
+ * or unavailable. It also acquires nothing while a record has not started, for example because it waits for the ledger,
+ * or must run alone. A record runs alone if it may have crashed earlier members, because another crash would raise the
+ * delivery count of each new record too.
  */
 final class AcquisitionRoom {
     /**
-     * While no record succeeds, the member acquires at most this many records more than it has workers. It must acquire
-     * some, because good records may follow a series of bad ones. But if an outage fails every record, each restart
-     * would raise the delivery count of all records that it has collected.
+     * While no record succeeds, a member holds at most one record for each worker, plus this many. It needs extra
+     * records, because good ones may follow a series of bad ones. It needs a limit, because an outage can fail every
+     * record, and each restart then raises the delivery count of all records that the member holds.
      */
     static final int MOST_WITHOUT_SUCCESS = 200;
 
@@ -35,8 +36,8 @@ final class AcquisitionRoom {
     }
 
     /**
-     * Notes a success if the committed transaction has a record that has not failed. A transform that returns is no
-     * success yet, because the brokers can still reject its outputs.
+     * Notes the time of a commit that contains at least one successful record. Only a commit counts as a success,
+     * because the brokers can still reject the outputs after the transform has returned.
      */
     void committed(TransactionContents transaction, long now) {
         if (transaction.records.size() > transaction.failed.size()) {
@@ -58,8 +59,8 @@ final class AcquisitionRoom {
         for (PartitionQueue queue : records) {
             BufferedRecord record = queue.oldest();
             if (record == null || record.is(RecordState.WAITING)) {
-                // This record has not started: it waits for a worker, or the input still holds it back. It needs the
-                // next idle worker, so the member acquires no other record.
+                // This record has not started: it waits for a worker, or the code that reads the group still holds it
+                // back. It needs the next idle worker, so the member acquires no other record.
                 return 0;
             }
             bytes += record.size + queue.outputBytes;

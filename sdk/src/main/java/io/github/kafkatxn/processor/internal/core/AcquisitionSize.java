@@ -16,16 +16,16 @@ import org.apache.kafka.common.TopicPartition;
  * <p>The size begins at one record for each worker, at most doubles with each poll, and shrinks at once. Only the time
  * of the transforms counts, because smaller polls would not make slow commits faster.
  *
- * <p>The size grows only if polls fill it, and the broker fills it with offsets, not with records. If a sender commits
- * each record by itself, a transaction marker takes every other offset, and no poll would look full. So the gaps
- * between the records of a poll count too. The size still stays within what the workers could finish if each offset had
- * a record. Otherwise one member could acquire all the slow records that follow many gaps.
+ * <p>The size grows only if polls are full. But the broker applies the size to offsets, not to records. If a sender
+ * commits each record by itself, every other offset is a transaction marker, and no poll would look full. So the gaps
+ * between the records of a poll count too. Still, the size never exceeds the number of records that the workers can
+ * finish in time. Otherwise, when the gaps end, one member could acquire far too many slow records.
  */
 public final class AcquisitionSize {
     /** By default, a broker lets a whole group lock this many records of a partition. */
     private static final int MOST_RECORDS = 2_000;
 
-    /** The time in which the workers should finish one acquisition. */
+    /** The time in which the workers should finish the records of one poll. */
     static final long SOON = Duration.ofSeconds(1).toNanos();
 
     private static final long MOST_BYTES = 32L << 20;
@@ -46,7 +46,8 @@ public final class AcquisitionSize {
     private long bytes;
     private long since;
 
-    // The most offsets that the polls have used at once since the size was last checked, and the time of the next check
+    // The highest value of usedOffsets() since size() last checked whether to shrink the polls, and the time of its
+    // next check
     private int mostOffsets;
     private long reviewAt = Times.AT_ONCE;
 
@@ -61,7 +62,9 @@ public final class AcquisitionSize {
         return Math.max(workers, MOST_RECORDS);
     }
 
-    /** {@return how many records each poll acquires if the limit of the share consumer cannot change while it runs} */
+    /**
+     * {@return how many records each poll acquires, for a share consumer whose poll size cannot change while it runs}
+     */
     public static int fixed(int workers) {
         return Math.max(workers, Math.min(500, 50 * workers));
     }
@@ -76,8 +79,8 @@ public final class AcquisitionSize {
             long offset = record.input.offset();
             Long previous = lastOffsets.put(record.queue.partition, offset);
             long gap = previous == null ? 0 : Math.max(0, offset - previous - 1);
-            // Before the first record of a partition in this poll, the gap may be records that other members have
-            // acquired. So at most one offset of it counts, for the transaction marker of the previous record.
+            // A gap before the first record of a partition in this poll may consist of records that other members have
+            // acquired. So count at most one offset of that gap, which stands for a transaction marker.
             gaps += begun.add(record.queue.partition) ? Math.min(1, gap) : gap;
         }
         mostOffsets = Math.max(mostOffsets, usedOffsets());
@@ -120,9 +123,9 @@ public final class AcquisitionSize {
     }
 
     /**
-     * {@return how many records the next poll should acquire} Once a second, the size falls to twice what the polls
-     * have used. Otherwise a member would keep a large size while it is idle, and then acquire far too many records if
-     * the next ones are slow.
+     * {@return how many records the next poll should acquire} Once a second, this size is capped at twice the largest
+     * number of offsets that recent polls have used. Otherwise a member would keep a large size while it is idle, and
+     * then acquire far too many records if the next ones are slow.
      */
     int size(long now) {
         if (now >= reviewAt) {

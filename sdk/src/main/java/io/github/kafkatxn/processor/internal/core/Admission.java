@@ -22,8 +22,8 @@ public final class Admission {
     /**
      * The part of a poll that belongs to one partition.
      *
-     * @param complete how many of the first records have their keys and values. The others came after the poll had
-     *     reached its limit of bytes, so the consumer must return them again
+     * @param complete how many records at the start of the list still have their keys and values. The later records
+     *     have exceeded the poll's limit of bytes, so the consumer must fetch them again
      * @param next the position of the consumer after the poll, if it has reported one
      */
     public record Polled(
@@ -52,8 +52,9 @@ public final class Admission {
     private final Set<PartitionQueue> withoutPosition;
 
     /**
-     * For each partition that has stopped at a record which is no input, such as the group's own dead letter: the
-     * offset of that record, if an operator has asked to make it a dead letter and continue.
+     * The offset of each record that an operator wants to turn into a dead letter, so that its partition continues. The
+     * partition has stopped there because the record must not be processed: for example, it is the group's own dead
+     * letter.
      */
     private final Map<PartitionQueue, Long> released;
 

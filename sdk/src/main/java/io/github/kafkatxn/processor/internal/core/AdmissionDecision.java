@@ -12,11 +12,15 @@ public sealed interface AdmissionDecision {
     AdmissionDecision INPUT = new Take(null);
     AdmissionDecision SKIP = new Skip();
 
-    /** The lane buffers and processes the record. The origin is null for an ordinary input. */
+    /**
+     * The lane buffers and processes the record. The {@code origin} says where a retried or replayed record first came
+     * from, and is null for an ordinary input.
+     */
     record Take(@Nullable RetryOrigin origin) implements AdmissionDecision {}
 
     /**
-     * The lane ignores the record like one of an aborted transaction: it is not transformed, and the offset passes it.
+     * The lane ignores the record, as a consumer ignores an aborted one. It is not transformed, and the committed
+     * offset moves past it.
      */
     record Skip() implements AdmissionDecision {}
 
@@ -27,8 +31,8 @@ public sealed interface AdmissionDecision {
     record Wait(WaitReason reason, String detail) implements AdmissionDecision {}
 
     /**
-     * The record is no input, but for example the group's own dead letter. The partition stops at it until an operator
-     * asks to make it a dead letter.
+     * The record does not belong in this topic: for example, it is the group's own dead letter. The partition stops at
+     * it until an operator asks to make it a dead letter.
      */
     record Misplaced(String problem) implements AdmissionDecision {}
 }

@@ -12,8 +12,8 @@ import java.util.Optional;
  */
 public record Blocker(BufferedRecord record, WaitReason reason, long since, String failure) {
     /**
-     * The status reports a record that is only slow, or waits for its commit, after this time. Shorter waits are
-     * normal.
+     * A record that is only slow, or waits for its commit, appears in the status only after this long. Shorter waits
+     * are normal.
      */
     private static final long NORMAL_WAIT = Duration.ofSeconds(1).toNanos();
 

@@ -5,7 +5,7 @@ interface CheckedState<S extends CheckedState<S>> {
     boolean allows(S next);
 
     /**
-     * Returns the next state, or throws if the move is illegal. That would be a bug in this library, so the lane
+     * Returns the next state, or throws if the move is illegal. An illegal move is a bug in this library, so the lane
      * commits nothing afterwards.
      */
     default S moveTo(S next, Object owner) {

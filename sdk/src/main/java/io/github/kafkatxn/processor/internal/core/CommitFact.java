@@ -51,8 +51,9 @@ public sealed interface CommitFact {
     record Offsets(Map<TopicPartition, OffsetAndMetadata> committed) implements CommitFact {}
 
     /**
-     * The answer of a share group to the question whether a transaction was committed. It has no committed offsets to
-     * compare, so the code that reads the group names the outcome directly.
+     * The answer to the question whether a transaction was committed, in a share group. A share group has no committed
+     * offsets to compare, so it answers {@code UNKNOWN}. The code that reads the group decides what becomes of the
+     * records.
      */
     record Settled(CommitOutcome outcome) implements CommitFact {}
 
@@ -69,8 +70,8 @@ public sealed interface CommitFact {
     record PartitionCounts(Map<String, Integer> counts) implements CommitFact {}
 
     /**
-     * The records with an output that its topic would reject, for example as too large. Each one has the exception that
-     * a broker would return.
+     * The records that have an output which its topic would reject, for example as too large. Each record maps to the
+     * exception that a broker would return.
      */
     record Violations(Map<BufferedRecord, Throwable> violations) implements CommitFact {}
 

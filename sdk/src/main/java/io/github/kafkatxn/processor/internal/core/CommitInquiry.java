@@ -28,9 +28,10 @@ import org.jspecify.annotations.Nullable;
  * {@link CommitProtocol}. The next transaction cannot commit meanwhile.
  *
  * <p>First an abort or a new producer ends the transaction, so that its outcome cannot change. Then the lane compares
- * the committed offsets of the group with those of the transaction. If they differ, the answer may come from a former
- * coordinator. So the producer writes offsets in a transaction that it aborts, the <i>probe</i>, and asks the broker
- * that has accepted this write. {@link CommitProof} judges the answers.
+ * the committed offsets of the group with those of the transaction. If they differ, a former coordinator may have
+ * returned outdated offsets. To rule that out, the producer writes offsets in a trial transaction, the <i>probe</i>,
+ * and aborts it. Only the current coordinator accepts that write, so the lane then asks the same broker again.
+ * {@link CommitProof} judges the answers.
  */
 final class CommitInquiry {
     private enum Stage {

@@ -4,7 +4,10 @@ import java.time.Duration;
 
 /** Decides how long a transaction collects records. */
 final class CommitInterval {
-    /** During a backlog, a transaction sends at least this long. With fewer commits, the lane catches up sooner. */
+    /**
+     * During a backlog, a transaction collects records for at least this long. With fewer commits, the lane catches up
+     * sooner.
+     */
     private static final long BACKLOG = Duration.ofMillis(50).toNanos();
 
     /**
@@ -16,9 +19,8 @@ final class CommitInterval {
     private static final long DEEP_BACKLOG = Duration.ofMillis(250).toNanos();
 
     /**
-     * A transaction collects records this long for each output partition of the previous one, up to {@link #WIDEST}. A
-     * commit makes the brokers write a marker to each partition, so this keeps a lane at about one marker a
-     * millisecond.
+     * The commit interval per output partition of the previous transaction. The total is at most {@link #WIDEST}. Each
+     * commit writes a marker to each of its partitions, so a lane causes about one marker per millisecond.
      */
     private static final long PER_PARTITION = Duration.ofMillis(1).toNanos();
 
@@ -39,7 +41,7 @@ final class CommitInterval {
         this.current = shortest;
     }
 
-    /** A transaction with records accepts no more of them, so the interval of the next one begins now. */
+    /** The current transaction has taken its last record, so the commit interval of the next transaction begins now. */
     void ended(long now) {
         start = now;
     }
@@ -72,9 +74,10 @@ final class CommitInterval {
     }
 
     /**
-     * {@return whether the producer must keep its outputs until the interval ends} This applies to few records for many
-     * partitions. If the producer sent them as they come, each request would add a few partitions to the transaction,
-     * and write a small record batch to each. That costs the brokers more than the commit itself.
+     * {@return whether the producer must keep its outputs until the interval ends} This applies when a few records are
+     * spread over many output partitions. If the producer sent them as they come, each request would add a few
+     * partitions to the transaction, and write a small record batch to each. That costs the brokers more than the
+     * commit itself.
      */
     boolean holdsOutputs(long now) {
         return current > shortest && now < start + current && memory.records() < Pace.RECORDS_AT_ONCE;

@@ -1,6 +1,6 @@
 package io.github.kafkatxn.processor.internal.core;
 
-/** The result of a commit that the coordinator has not confirmed at once, as far as the lane could find it out. */
+/** The outcome that the lane has found for a commit, after the coordinator did not confirm the first attempt. */
 public enum CommitOutcome {
     /** The coordinator has confirmed a repeated commit. */
     COMMITTED_ON_RETRY,
@@ -14,8 +14,8 @@ public enum CommitOutcome {
      */
     TAKEN_OVER,
     /**
-     * No offsets can show the outcome: the input is a share group, or the transaction has only repeated offsets that
-     * the group already had. The lane continues with the records that it still has.
+     * No offsets can show the outcome: the input is a share group, or the transaction contains only offsets that the
+     * group already had. The lane continues with the records that it still has.
      */
     UNKNOWN,
     /** The lane stops before it knows the outcome. It must not send the outputs again, as they may be committed. */

@@ -86,8 +86,8 @@ public final class CommitProtocol {
     private boolean commitWasSent;
 
     /**
-     * The last failure of this transaction. Null while nothing has failed, also if it aborts only because the previous
-     * transaction was not committed.
+     * The last failure of this transaction, or null. It stays null if this transaction aborts only because the previous
+     * one was not committed.
      */
     private @Nullable Failed failure;
 
@@ -165,9 +165,10 @@ public final class CommitProtocol {
     }
 
     /**
-     * After a pause, a member of a share group can have thousands of records that other members have finished. Only a
-     * refused transaction shows that, and only for its own records. So a refusal raises the {@link Pace}; otherwise the
-     * lane would give them up ten at a time. A timeout does not raise it, because the brokers may still be slow.
+     * Handles a failure to add the offsets or the share acknowledgements. A share member that has stalled can hold
+     * thousands of records that other members have finished. It learns that only when a transaction with these records
+     * is refused. So a refusal lets the next transaction grow (see {@link Pace}); otherwise the lane would drop these
+     * records only ten at a time. After a timeout, transactions do not grow, because the brokers may still be slow.
      */
     private CommitStep inputFailed(Failed failed) {
         if (rules.evidence() == CommitRules.Evidence.NONE && !(failed.error().cause() instanceof TimeoutException)) {
@@ -197,10 +198,9 @@ public final class CommitProtocol {
     }
 
     /**
-     * The commit has succeeded. If a request with its offsets had no response, that request may still be on its way.
-     * The group coordinator accepts it until the transaction marker arrives, and keeps the offset that was written
-     * last. So the lane then waits for the markers. Otherwise the late request could overwrite the offsets of the next
-     * transaction.
+     * The commit has succeeded. But an unanswered request with its offsets may still be on its way, and could overwrite
+     * the offsets of the next transaction. The group coordinator accepts such a request until the transaction marker
+     * arrives. So after an unanswered request, the lane waits for the markers.
      */
     private CommitStep committed(Committed committed) {
         outcome = failure == null ? null : CommitOutcome.COMMITTED_ON_RETRY;
@@ -268,7 +268,8 @@ public final class CommitProtocol {
         // stopping lane keeps even such a producer: it creates no new one, and this one may still commit the records of
         // other topics.
         usable = succeeded && (stopping || !TopicRecreation.needsNewProducer(cause()));
-        // Check the time only now, because a slow abort also shows that the brokers are slow.
+        // Check the age of the transaction only after the abort, because a slow abort also shows that the brokers are
+        // slow.
         if (isSlow()) {
             symptom = slowSymptom();
             usable &= failure == null;
@@ -348,9 +349,10 @@ public final class CommitProtocol {
             // During a stop, the lane does not replace a producer whose transaction has failed.
             return giveUp();
         }
-        // If the abort has failed, the offsets that this transaction has sent early are still pending. They would block
-        // the other producer, which may be fetching the committed offsets to learn the outcome of its own commit. So
-        // replace the producer, which ends the transaction, before waiting for the other one.
+        // If the abort has failed, the offsets that this transaction has already sent are still pending. The lane's
+        // other producer may be fetching the committed offsets to learn the outcome of its own commit, and pending
+        // offsets block that fetch. So first replace this producer, which ends its transaction, and only then wait for
+        // the other producer.
         return !usable && transaction.hasEarlyOffsets
                 ? move(Stage.REPLACING_FIRST, new Replace(reason()))
                 : returnRecords();

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings on which the end of a transaction depends.
  *
- * @param lane the number of this member of the group within its processor
+ * @param lane the index of this lane in its processor. Each lane is one member of the group
  * @param instanceName null unless the application has named the instance
  */
 public record CommitRules(

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The next step with which a producer ends its transaction, after it has sent the outputs. The producer answers each
- * step with a {@link CommitFact}. If a step has a {@code reason}, that error has made the step necessary. It is marked
- * as in doubt only if the transaction may have been committed.
+ * step with a {@link CommitFact}. The {@code reason} of a step is the error that has made the step necessary. That
+ * error is marked as in doubt only if the transaction may have been committed.
  */
 public sealed interface CommitStep {
 
@@ -137,9 +137,9 @@ public sealed interface CommitStep {
     }
 
     /**
-     * Replace the producer after a successful commit, only because the init of the new one waits for the transaction
-     * markers. Until its marker arrives, the group coordinator would accept a late request with the offsets of this
-     * transaction, which could overwrite those of the next one.
+     * Wait for the transaction markers of a successful commit. To do so, replace the producer: the init of a new one
+     * returns only after the markers are written. Until then, the group coordinator would accept a late request with
+     * the offsets of this transaction, which could overwrite those of the next one.
      */
     record AwaitMarkers(TxnError reason) implements CommitStep {
         @Override
@@ -251,10 +251,11 @@ public sealed interface CommitStep {
     }
 
     /**
-     * Count and log a failure that the cluster has caused, and not a record. The answer is the pause before the next
-     * transaction.
+     * Count and log a failed transaction for which the cluster is to blame, rather than a record. The answer is the
+     * pause before the next transaction.
      *
-     * @param hasDiscardedOutputs whether the next attempt has other outputs than this transaction had
+     * @param hasDiscardedOutputs whether some outputs were discarded, so that the next attempt differs from this
+     *     transaction
      */
     record ReportFailure(TxnError reason, boolean hasDiscardedOutputs) implements CommitStep {
         @Override
@@ -283,7 +284,8 @@ public sealed interface CommitStep {
     /**
      * The lane stops, and commits nothing more. The last step.
      *
-     * @param reason null unless a temporary failure of this transaction has ended the commits
+     * @param reason the temporary failure of this transaction, if that is why the lane commits nothing more; otherwise
+     *     null
      */
     record GiveUp(@Nullable TxnError reason) implements CommitStep {
         @Override

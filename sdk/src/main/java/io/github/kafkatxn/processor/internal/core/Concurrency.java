@@ -1,14 +1,13 @@
 package io.github.kafkatxn.processor.internal.core;
 
 /**
- * Limits how many transforms of a lane run at once, after a system that they call has asked the whole processor to
- * wait, for example with HTTP status 429. When that system next reaches its limit, it refuses all calls that are under
- * way, so fewer parallel calls waste less. Each refusal halves their number, and successes raise it again.
+ * Limits how many transforms of a lane run at once. The limit begins when an external system asks the whole processor
+ * to wait, for example with HTTP status 429. An overloaded system refuses all calls that are under way, so fewer
+ * parallel calls waste less work. Each refusal halves the limit, and successes raise it again.
  */
 final class Concurrency {
     /**
-     * Each successful transform raises the limit by this much, so the limit grows by a tenth when all running ones
-     * succeed.
+     * Each successful transform raises the limit of parallel transforms by this much. So ten successes allow one more.
      */
     private static final double GROWTH = 0.1;
 

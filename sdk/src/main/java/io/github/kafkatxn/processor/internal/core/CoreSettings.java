@@ -6,8 +6,8 @@ import java.time.Duration;
  * The settings on which the decisions of a lane depend.
  *
  * @param workers how many transforms can run at once
- * @param pausesTransforms whether a pause also keeps the buffered records from starting. Otherwise the lane still
- *     finishes them
+ * @param pausesTransforms whether a pause also stops the transforms of buffered records from starting. Otherwise the
+ *     lane still finishes them
  * @param adaptsInterval whether the commit interval grows with the number of output partitions
  * @param maxDeadLettersInARow limits the dead letters of each topic between two successes, as {@link DeadLetterGuard}
  *     explains; {@link Integer#MAX_VALUE} for no limit

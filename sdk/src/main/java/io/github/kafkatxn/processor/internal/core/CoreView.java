@@ -6,8 +6,9 @@ import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * The queries about the state of a lane that each of its threads may make. The input, the workers, the producers and
- * the status each have a subclass, which adds the events that they report to the {@link LaneCore}.
+ * The queries about the state of a lane that all its threads share. There is one subclass each for the polling thread,
+ * the workers, the producers and the status. A subclass adds the events that its callers report to the
+ * {@link LaneCore}.
  */
 public abstract class CoreView {
     final LaneCore core;

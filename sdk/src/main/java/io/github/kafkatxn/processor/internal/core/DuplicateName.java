@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * again and again. Each of the two producers of a lane counts how often it is fenced. After too many times, the lane
  * stops without replacing that producer, so the other instance keeps the id.
  *
- * <p>Either producer alone can stop the lane. Usually both are fenced, and producer 0 reaches its limit first. But
- * while the other instance finds out whether a commit has succeeded, it uses only the id of that commit. It cannot
- * finish while this instance keeps taking that id back.
+ * <p>Either producer alone can stop the lane. Usually both are fenced, and producer 0 reaches its limit first. But the
+ * other instance may be busy finding out whether one of its commits has succeeded. It then uses only the transactional
+ * id of that commit, and cannot finish while this instance keeps fencing that id.
  */
 public final class DuplicateName {
     /**
@@ -42,9 +42,9 @@ public final class DuplicateName {
         if (rules.instanceName() == null || !Fencing.ofProducer(error.cause(), transaction.isExpired(now))) {
             return null;
         }
-        // When the group removes a member, the next owner of its partitions fences it. The member may learn of its
-        // removal only later. So if it has since lost all partitions of the last fenced transaction, that fencing was
-        // no sign of a second instance with its name.
+        // A fencing can be harmless: when the group removes a member, the next owner of its partitions fences it. The
+        // member may learn of its removal only later. So if it has since lost all partitions of the last fenced
+        // transaction, do not count that fencing as a sign of a duplicate name.
         if (rules.evidence() == CommitRules.Evidence.OFFSETS
                 && !fenced.isEmpty()
                 && fenced.stream().allMatch(queue -> queue.ownership == Ownership.LOST)) {

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The failures of one topic for the {@link DeadLetterGuard}, by the stage at which a record has failed: the
- * deserializer of the value, the transform, or the write of the outputs. A success shows only that the stages work
- * which it has passed. For example, a tombstone shows nothing about the deserializer of the values.
+ * deserializer of the value, the transform, or the write of the outputs. A successful record proves only that the
+ * stages which it has passed are working. For example, a tombstone shows nothing about the deserializer of the values.
  */
 final class FailureStages {
 
@@ -35,8 +35,8 @@ final class FailureStages {
 
     /**
      * The failures in the deserializer of the value, which a tombstone never calls. A record stays at this stage until
-     * it has a result, even if a later attempt fails elsewhere. Otherwise each change of the stage would restart the
-     * timer after which it is given up, and it could wait forever.
+     * it has a result, even if a later attempt fails elsewhere. Otherwise each change of the stage would postpone the
+     * timed release, which ends a long wait for a success, and the record could wait forever.
      */
     final Stage values = new Stage();
 
@@ -60,10 +60,9 @@ final class FailureStages {
     }
 
     /**
-     * {@return the current series of failures of {@link #transforms} for {@link #values}, and the reverse; null if
-     * there is none} The two share the limit for dead letters, and the timer after which waiting records are given up.
-     * So an outage that breaks both the deserializer and the transform costs no more records than one that breaks only
-     * one.
+     * {@return the current series of failures at the sibling stage, or null} {@link #values} and {@link #transforms}
+     * are siblings: they share the limit for dead letters, and the timer that releases waiting records. So an outage
+     * that breaks both the deserializer and the transform causes no more dead letters than an outage of one of them.
      */
     @Nullable
     FailureRun siblingRun(Stage stage) {
@@ -78,7 +77,10 @@ final class FailureStages {
         return counted;
     }
 
-    /** {@return how many records were given up at the other stages without proof that they are bad} */
+    /**
+     * {@return how many records that failed at the other stages have become dead letters or moved to a retry topic,
+     * without proof that they are bad}
+     */
     long leftBeside(Stage stage) {
         FailureRun sibling = siblingRun(stage);
         return countedBeside(stage) + (sibling == null ? 0 : sibling.uncountedForOthers());
@@ -89,7 +91,10 @@ final class FailureStages {
         return (stage.run != null && stage.run.suspendsUnblamed()) || (sibling != null && sibling.suspendsUnblamed());
     }
 
-    /** {@return whether any record has ever passed this stage} For rejected outputs, a successful transform counts. */
+    /**
+     * {@return whether any record has ever passed this stage} For the stage {@link #outputs}, a successful transform is
+     * enough.
+     */
     boolean hasSucceeded(Stage stage) {
         return (stage == values ? values : transforms).suspects.hasSucceeded();
     }

@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The earlier attempts of a record.
  *
- * @param failedAttempts those that count towards {@code maxAttempts}
- * @param wasInterrupted whether an interrupt from outside the lane has ended one. The first such attempt is not a
- *     failure
+ * @param failedAttempts the number of failed attempts that count towards {@code maxAttempts}
+ * @param wasInterrupted whether an interrupt from outside the lane has ended an attempt. The first such attempt is not
+ *     a failure
  * @param rejection a failure that the worker reports instead of calling the transform, because a topic has rejected an
  *     output of the last attempt
  * @param unstored a dead letter, or a record for a retry topic, that the worker must store in the database instead of

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyLines {
     /**
-     * The records of one key that are running, have failed, or wait for such a record. Later records of the key join
-     * when the partition reaches them.
+     * The records of one key that are running, have failed, or wait behind a running or failed one. A later record of
+     * the key is added only when the scheduler tries to start it.
      */
     private static final class Line {
         final TreeSet<BufferedRecord> records = new TreeSet<>(BufferedRecord.IN_ORDER);

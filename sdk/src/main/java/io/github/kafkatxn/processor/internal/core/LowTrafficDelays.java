@@ -3,9 +3,9 @@ package io.github.kafkatxn.processor.internal.core;
 import java.time.Duration;
 
 /**
- * Delays polls and sends a little while records arrive a few at a time, to save requests. A fetch, a produce request
- * and the wake-ups of their threads then cost more than the records themselves. Those records must wait for the end of
- * a transaction anyway.
+ * Saves requests at low traffic, by briefly delaying each poll and each send. When records arrive a few at a time, the
+ * fetches, produce requests and thread wake-ups cost more than the records themselves. The delay costs little, because
+ * the records must wait for the end of a transaction anyway.
  */
 final class LowTrafficDelays {
     /**
@@ -33,8 +33,9 @@ final class LowTrafficDelays {
     }
 
     /**
-     * {@return whether the traffic is low enough for delays} They never apply in a share group. Its member buffers few
-     * records even during a backlog, and may get the next ones only after the commit.
+     * {@return whether the traffic is low enough for delays} A share group never has delays, because a small buffer
+     * does not mean low traffic there. A member buffers few records even during a backlog, and may get the next ones
+     * only after the commit.
      */
     private boolean applies() {
         return adapts && !acquisitions.isInUse() && memory.hasAtMost(BYTES);
@@ -42,26 +43,26 @@ final class LowTrafficDelays {
 
     /**
      * {@return until when a transaction keeps its outputs unsent while the previous one commits} One request can then
-     * take them all. A transaction that sends its offsets early, because the brokers are distant, keeps nothing. Its
-     * outputs and its offsets would add partitions to the transaction at the same time, and the coordinator would make
-     * one request retry.
+     * take them all. There is no such delay if the transaction sends its offsets while outputs are in flight, as it
+     * does with distant brokers. Otherwise the delayed outputs and the offsets would add partitions to the transaction
+     * at the same time, and the coordinator would make one request retry.
      */
     long holdsOutputsUntil(TransactionContents transaction) {
         return !transaction.sendsOffsetsEarly && applies() ? transaction.begunAt + LONGEST_REST : Times.AT_ONCE;
     }
 
     /**
-     * {@return when a producer with an open transaction next looks for outputs, unless the transaction ends before}
-     * With low traffic, it looks less often.
+     * {@return when a producer with an open transaction next looks for outputs} With low traffic, it looks less often.
+     * The transaction may end before this time.
      */
     long sendAt(long now) {
         return applies() ? now + LONGEST_REST : Times.AT_ONCE;
     }
 
     /**
-     * A transaction takes no more records. New records could only join the next one, so the next poll waits for
-     * {@link #commitBegins}, at most {@link #LONGEST_REST}. But if the workers are busy, the lane polls at once,
-     * because the transforms of the new records need that time.
+     * The current transaction takes no more records, so there is no hurry to fetch new ones. The next poll waits for
+     * {@link #commitBegins}, but at most {@link #LONGEST_REST}. If the workers are busy, however, the lane polls at
+     * once, so that the transforms of new records do not start late.
      */
     void filled(long now) {
         pollAt = scheduler.isIdle() ? now + LONGEST_REST : Times.AT_ONCE;

@@ -23,8 +23,8 @@ public final class MissingTopicException extends RuntimeException {
     }
 
     /**
-     * For a record from a retry topic or the replay topic, if both its output topic and its original input topic are
-     * deleted.
+     * Creates the exception for a record from a retry topic or the replay topic, if both its output topic and its
+     * original input topic are deleted.
      */
     public MissingTopicException(MissingTopicException output, String inputTopic) {
         super(

@@ -41,8 +41,8 @@ final class Outages {
     private final Map<BufferedRecord, Wait> waits = new HashMap<>();
 
     /**
-     * Each pair of a deleted input topic and a deleted output topic, with the time at which a retry last became a dead
-     * letter because of it. Further retries of the pair do not wait for the topic again.
+     * Remembers when a retried record last became a dead letter because both its input topic and its output topic were
+     * deleted. The key is that pair of topics. Further records with the same pair do not wait for the output topic.
      */
     private final Map<List<String>, Long> deletedPairs = new HashMap<>();
 
@@ -73,9 +73,9 @@ final class Outages {
     }
 
     /**
-     * {@return whether a retry whose input and output topics are both deleted has waited long enough, and becomes a
-     * dead letter} The next retries of the same two topics do not wait again. They share their retry topic with the
-     * retries of other topics, and each one would block those for up to a minute.
+     * {@return whether a retried record has waited long enough for its deleted output topic, and becomes a dead letter}
+     * This applies only if its input topic is deleted too. Later records with the same two topics do not wait at all.
+     * Otherwise each of them would block the retry topic, which other topics share, for up to a minute.
      */
     boolean abandons(BufferedRecord record, MissingTopicException missing, Set<String> existingTopics, long now) {
         if (!missing.lacksInput) {
@@ -94,8 +94,8 @@ final class Outages {
 
     private boolean hasWaitedFor(
             MissingTopicException missing, BufferedRecord record, Wait wait, Set<String> existingTopics, long now) {
-        // Start the clock again for another topic only if the earlier one exists now. Otherwise a record that
-        // alternates between two missing topics would wait forever.
+        // If a different topic is missing now, restart the clock only if the topic that was missing before exists.
+        // Otherwise a record that alternates between two missing topics would wait forever.
         String earlier = wait.missingTopic;
         if (earlier == null || (!earlier.equals(missing.topic) && existingTopics.contains(earlier))) {
             wait.missingTopic = missing.topic;

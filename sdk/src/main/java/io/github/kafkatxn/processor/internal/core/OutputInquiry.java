@@ -129,9 +129,9 @@ final class OutputInquiry {
         if (refused.isEmpty()) {
             return slowDown(now);
         }
-        // Check the records that are not sent yet too. Otherwise each one with a forbidden output would abort another
-        // transaction. Leave out failed records, and outputs that a database has stored: their rejection can stop the
-        // processor, so only a broker may reject them, and not this check.
+        // Also check the records that are not sent yet. Otherwise each one with an invalid output would abort another
+        // transaction. Leave out failed records, and records whose outputs a database has stored. Rejecting those can
+        // stop the processor, so only a broker may do it.
         List<BufferedRecord> candidates = uncommitted();
         candidates.removeIf(record -> record.result.hasFailed() || record.queue.rules.usesDatabase());
         return move(Stage.CHECKING_LIMITS, new CheckLimits(refusingTopics, candidates));
@@ -165,8 +165,8 @@ final class OutputInquiry {
         if (!violations.isEmpty()) {
             return blame(violations);
         }
-        // If all refused outputs belong to one record, that record is the cause. If the transaction was also too slow,
-        // that counts only for a record that the producer has sent and flushed alone.
+        // If all refused outputs belong to one record, that record is the cause. But if the transaction was also too
+        // slow, blame the record only if the producer has sent and flushed it alone.
         if (refused.size() == 1 && (slow == null || refused.containsKey(sentAlone))) {
             FailedOutput output = refused.values().iterator().next();
             return blame(Map.of(output.input(), output.cause()));
@@ -177,9 +177,10 @@ final class OutputInquiry {
     }
 
     /**
-     * No output was refused. If the transaction was too slow, the next one gets fewer records, and perhaps more time.
-     * Neither helps if a record was sent alone, cannot get more time, and only some of its outputs have arrived. The
-     * lane then splits the batch of that record, or logs that the record has too many outputs.
+     * Handles a failure in which no output was refused. If the transaction was too slow, the next one gets fewer
+     * records, and perhaps more time. That cannot help if a single record was only partly delivered, and the timeouts
+     * cannot grow. If a batch transform has produced those outputs, its records then run again one by one. Otherwise
+     * the lane logs that the record has too many outputs.
      */
     private @Nullable CommitStep slowDown(long now) {
         if (slow == null || core.slowDown(transaction, slow, now) || sentAlone == null || !partlyDelivered) {
@@ -201,8 +202,9 @@ final class OutputInquiry {
     }
 
     /**
-     * Discards the outputs of these records. If one of them cannot get other outputs, for example because a database
-     * has committed its changes, the processor stops first. Otherwise a worker could take that record before the stop.
+     * Discards the outputs of these records. For some records the outputs cannot be replaced, for example because a
+     * database has committed their changes. The processor then begins its stop before it discards anything, so that no
+     * worker takes such a record again.
      */
     private @Nullable CommitStep reject(Map<BufferedRecord, Throwable> found) {
         culprits = found;

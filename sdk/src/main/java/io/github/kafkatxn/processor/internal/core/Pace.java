@@ -4,9 +4,9 @@ import java.time.Duration;
 
 /**
  * Decides how many records a transaction may take, and how long its timeouts are. After a failure with a
- * {@link Symptom}, transactions become small, and may get more time. Quick commits undo that. In a share group, outputs
- * that arrive quickly let the transactions grow even if their acknowledgements or claims are refused. Both producers of
- * a lane have the same pace.
+ * {@link Symptom}, transactions become small, and may get more time. Quick commits undo that. In a share group,
+ * transactions also grow after a refused one, if the brokers have acknowledged its outputs quickly. Both producers of a
+ * lane have the same pace.
  */
 public final class Pace {
     static final int RECORDS_AT_ONCE = 1_000;
@@ -27,8 +27,8 @@ public final class Pace {
     private static final int COMMITS_TO_BE_DISTANT = 8;
 
     /**
-     * Why a transaction has failed, if no single record is known to be the cause. Each one makes the next transactions
-     * small, and the later constants add further remedies.
+     * Why a transaction has failed, if no single record is known to be the cause. Every symptom makes the next
+     * transactions small, and some add further remedies.
      */
     public enum Symptom {
         /**
@@ -39,9 +39,10 @@ public final class Pace {
         /** The brokers have not answered in time. The timeouts double. */
         SLOW,
         /**
-         * The brokers have not answered in time, and the producer had split record batches. So an output may be too
-         * large, and share its batch with a tiny one, from which KafkaProducer cannot split it. The producers first
-         * flush large and tiny outputs separately. The timeouts double only if that does not help.
+         * The brokers have not answered in time, and the producer had split record batches. The cause may be an output
+         * that is too large and shares its batch with a tiny one: KafkaProducer cannot split such a pair. So the
+         * producers first try to flush large and tiny outputs separately. The timeouts double only if that does not
+         * help.
          */
         SLOW_AFTER_SPLIT
     }
@@ -53,8 +54,9 @@ public final class Pace {
     private long largestTimeFactor;
 
     /**
-     * How many commits had a quick flush since the last failure. After a few, the producers no longer flush after each
-     * record. After many, the timeouts return to normal, but a slow commit starts that longer count again.
+     * How many commits since the last failure had a quick flush. At {@link #COMMITS_ONE_BY_ONE}, the producers stop
+     * flushing after each record. At {@link #COMMITS_WITH_MORE_TIME}, the timeouts return to normal. A slow transaction
+     * sets a higher count back to the first of these values.
      */
     private long quickCommits = COMMITS_ONE_BY_ONE;
 
@@ -113,9 +115,9 @@ public final class Pace {
     }
 
     /**
-     * The outputs of a transaction have arrived, but its share records could not be committed. If they arrived quickly,
-     * the next transaction may be larger. The timeouts stay as they are: only commits show that shorter ones are
-     * enough.
+     * The brokers have acknowledged the outputs of a transaction, but its share-group records could not be committed.
+     * If the last flush was quick, the next transaction may be larger. The timeouts do not shrink, because only a
+     * commit shows that shorter ones are enough.
      */
     void inputRefused(TransactionContents transaction) {
         if (hasFlushedQuickly(transaction)) {
@@ -140,8 +142,8 @@ public final class Pace {
     }
 
     /**
-     * The brokers have rejected the transaction timeout with this factor as too long. Halves the factor, which does not
-     * grow this far again until the brokers have been quick for a while.
+     * The lane has multiplied the transaction timeout by this factor, and the brokers have rejected the result as too
+     * long. Halves the factor. It cannot grow this far again until the brokers have been quick for a while.
      */
     void timeRejected(int factor) {
         largestTimeFactor = Math.min(largestTimeFactor, factor / 2);

@@ -45,8 +45,8 @@ public enum Packing {
     /**
      * {@return the compression and headers to try if the record is too large with these; null if none are left} A dead
      * letter tries all constants. A record for a retry topic tries only {@link #GZIP} and {@link #PLAIN}: its next
-     * attempt needs all its headers. It does not try zstd, which needs a native library, because it can still go to the
-     * next retry topic or become a dead letter.
+     * attempt needs all its headers. It can do without zstd, which needs a native library, because it can still go to
+     * the next retry topic or become a dead letter.
      */
     public @Nullable Packing next(Fate fate) {
         return Stream.of(values())

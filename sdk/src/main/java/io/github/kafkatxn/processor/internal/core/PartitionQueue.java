@@ -17,7 +17,8 @@ public final class PartitionQueue {
 
     /**
      * If a poll has passed only transaction markers, the new position needs a commit too. The lane waits this long
-     * before it begins a transaction just for that, because the commit of a new record would include it.
+     * before it begins a transaction just for that, because a new record may arrive, whose commit would cover the
+     * position anyway.
      */
     private static final long POSITION_DELAY = Duration.ofMillis(100).toNanos();
 
@@ -44,17 +45,15 @@ public final class PartitionQueue {
     /** The position of the consumer while no poll has returned anything for this partition, or -1. */
     long idlePosition = -1;
 
-    /**
-     * Since when the oldest uncommitted record has been the oldest: its poll, or the commit of the record before it.
-     */
+    /** When the oldest uncommitted record became the oldest: at its poll, or at the commit of the record before it. */
     long oldestSince;
 
     String failureOfOldest = "";
 
     /**
-     * Whether no further transaction may take the records of this queue. In a share group with a ledger, an earlier
-     * transaction has the record, and may be committed. In a consumer group, the brokers deny access to the topic, so
-     * they would refuse its offsets.
+     * Whether new transactions must leave the records of this queue alone. In a share group with a ledger, that is
+     * because an earlier transaction has claimed the record, and might have committed. In a consumer group, it is
+     * because the brokers deny access to the topic, and would refuse its offsets.
      */
     boolean withheld;
 
@@ -72,7 +71,10 @@ public final class PartitionQueue {
     /** The consumer can read at least up to this offset; 0 if that is not known. */
     private long end;
 
-    /** Where the lane began to read because the group had no valid offset, until an offset is committed. */
+    /**
+     * The offset at which the lane began to read, if the group had no valid one. Null again once an offset is
+     * committed.
+     */
     private @Nullable OffsetAndMetadata start;
 
     private long committed = -1;
@@ -181,8 +183,8 @@ public final class PartitionQueue {
     }
 
     /**
-     * {@return whether the group may have this offset even without the next commit} That happens after a reset of the
-     * position. Such an offset alone could not show whether that commit has succeeded.
+     * {@return whether the group might already have this offset before the next commit, for example after an offset
+     * reset} If so, finding this offset in the group later would not prove that the commit has succeeded.
      */
     boolean mayBeCommitted(OffsetAndMetadata offset) {
         long value = offset.offset();
@@ -225,8 +227,8 @@ public final class PartitionQueue {
         if (first == null) {
             return position != null && (start != null || position.offset() != committed) ? position : start;
         }
-        // After a reset, records from before the new start may still wait for their transform. The offset must not pass
-        // them, or a restart would skip them.
+        // After an offset reset has moved `start` forward, earlier records may still wait for their transform. The
+        // offset must not pass them, or a restart would skip them.
         return start == null || first != unsent
                 ? null
                 : new OffsetAndMetadata(Math.min(start.offset(), first.input.offset()));
@@ -260,8 +262,9 @@ public final class PartitionQueue {
     }
 
     /**
-     * The group has this offset now. If it was only {@code repeated}, so that it does not expire, a reset of the
-     * position may have begun during its commit. The new start then still needs a commit of its own.
+     * Notes that a transaction has committed this offset. {@code repeated} means that it has only committed an old
+     * offset again, to keep it from expiring. An offset reset may have happened during such a commit, so the new
+     * {@link #start} still needs a commit of its own.
      */
     void offsetCommitted(OffsetAndMetadata offset, boolean repeated) {
         committed = offset.offset();
@@ -309,7 +312,7 @@ public final class PartitionQueue {
         return record == unsent;
     }
 
-    /** {@return whether records are uncommitted long after the last poll that returned any} */
+    /** {@return whether the partition still has uncommitted records a second after the last poll that advanced it} */
     boolean isSlow(long now) {
         return first != null && now - polledAt > SLOW;
     }

@@ -12,7 +12,7 @@ import java.util.List;
 public final class ProducerView extends CoreView {
     /**
      * With this many buffered records, the lane has a backlog, and its producers wait for full record batches. The
-     * number is more than a member of a share group acquires, and more than arrive during one commit at moderate rates.
+     * number is so high that neither a member of a share group nor moderate traffic during one commit reaches it.
      */
     private static final int BACKLOG_RECORDS = 3_000;
 
@@ -32,7 +32,8 @@ public final class ProducerView extends CoreView {
     }
 
     /**
-     * {@return when an idle producer must call {@link #takeTurn}} Ask again after each of the {@link LaneCore#changes}.
+     * {@return when an idle producer must call {@link #takeTurn}} Ask again whenever the counter
+     * {@link LaneCore#changes} advances.
      */
     public long turnAt(int producer) {
         return core.commits() ? core.turns.turnAt(producer) : Times.NEVER;
@@ -81,8 +82,9 @@ public final class ProducerView extends CoreView {
     }
 
     /**
-     * A topic has rejected an output of this record, or would. Discards its outputs, and gives it back to the workers.
-     * The record is in this transaction, or is {@link #readyToSend}. The transaction must abort.
+     * A topic has rejected an output of this record, or would reject it. Discards all outputs of the record, and gives
+     * the record back to the workers. The record is in this transaction, or is {@link #readyToSend}. The transaction
+     * must abort.
      */
     void rejected(TransactionContents transaction, BufferedRecord record, Throwable reason) {
         core.turns.mustAbort(transaction.producer);
@@ -121,7 +123,7 @@ public final class ProducerView extends CoreView {
 
     /**
      * The brokers have acknowledged all outputs, but the records of the share group cannot be committed, for example
-     * because their locks have expired. If the outputs were quick, the next transaction may still be larger.
+     * because their locks have expired. If the last flush was quick, the next transaction may still be larger.
      */
     void inputRefused(TransactionContents transaction) {
         core.pace.inputRefused(transaction);
@@ -134,7 +136,7 @@ public final class ProducerView extends CoreView {
 
     /**
      * The lane has multiplied its transaction timeout by this factor, and the brokers have rejected the result as above
-     * their {@code transaction.max.timeout.ms}. The next producer gets half of it.
+     * their {@code transaction.max.timeout.ms}. The next producer uses half the factor.
      */
     public void timeRejected(int factor) {
         core.pace.timeRejected(factor);
@@ -165,7 +167,8 @@ public final class ProducerView extends CoreView {
     }
 
     /**
-     * A transaction has its outputs and its offsets, and its commit begins. A poll that has waited for this can start.
+     * A transaction has its outputs and its offsets, and its commit begins. If the lane has delayed a poll because of
+     * low traffic, that poll can start now.
      */
     void commitBegins() {
         core.lowTraffic.commitBegins();
@@ -173,8 +176,9 @@ public final class ProducerView extends CoreView {
     }
 
     /**
-     * A commit has taken this long, which shows how distant the brokers are. Only a producer that can send offsets
-     * while outputs are in flight reports it, because the time decides whether to do that.
+     * Notes how long a commit has taken, which shows how distant the brokers are. With distant brokers, a producer
+     * saves a round trip by sending the offsets while outputs are still in flight. Only a producer that is able to do
+     * that calls this.
      */
     void roundTrip(long nanos) {
         core.pace.roundTrip(nanos);

@@ -3,8 +3,8 @@ package io.github.kafkatxn.processor.internal.core;
 import java.time.Duration;
 
 /**
- * Decides how many bytes a producer may send before it must flush, and see whether a broker throttles it. This amount
- * is a <i>step</i>. Without steps, a quota could delay a large transaction beyond its timeout.
+ * Decides how many bytes a producer may send before it must flush. This amount is a <i>step</i>. The flush shows
+ * whether a broker throttles the producer. Without steps, a quota could delay a large transaction beyond its timeout.
  *
  * <p>A broker accepts a burst of about ten seconds' worth of a quota, and then delays all requests. So a step is only a
  * part of the bytes that the brokers have accepted within ten seconds. A transaction takes as many steps as it needs,
@@ -18,14 +18,15 @@ final class QuotaEstimate {
     private static final int STEPS_IN_WINDOW = 4;
 
     /**
-     * While a broker throttles, a transaction sends the recent bytes divided by this number. It must be that small,
-     * because the delays for all transactions above the quota add up, until their bytes leave the broker's window.
+     * While a broker throttles, a transaction sends only {@link #recentBytes} divided by this number. Transactions must
+     * be that small because throttle delays add up: each transaction above the quota counts until it leaves the
+     * broker's quota window.
      */
     private static final int THROTTLED_STEPS_IN_WINDOW = 32;
 
     /**
-     * A delay up to this one may come from a quota on request time, and not on bytes. The transactions then grow again,
-     * because smaller ones would only need more requests.
+     * A throttle delay of at most this length may come from a quota on request time, rather than a quota on bytes. The
+     * transactions then grow again, because smaller ones would only need more requests.
      */
     private static final Duration SHORT_THROTTLE = Duration.ofSeconds(1);
 
@@ -60,8 +61,9 @@ final class QuotaEstimate {
             step = grows ? Math.max(small, Math.min(FULL_REQUEST, 2 * step)) : small;
             throttledUntil = now + WINDOW;
         } else if (!isThrottled(now)) {
-            // Without throttling, allow a quarter of the recent bytes, or a quarter more than this flush had. The
-            // second rule is for slow commits: they send few bytes in ten seconds, so the amount would never grow.
+            // Without throttling, the bytes allowed between flushes grow to a quarter of the recent bytes, or to 1.25
+            // times this flush. The second term is for slow commits: they send so few bytes in ten seconds that the
+            // first term would never grow.
             step = Math.max(step, Math.max(bytes + bytes / STEPS_IN_WINDOW, (long) recentBytes / STEPS_IN_WINDOW));
         }
     }

@@ -34,7 +34,7 @@ final class ReadState {
     /** Whether the lane has set the position of the consumer. */
     boolean positioned;
 
-    /** Whether no broker has confirmed the topic id at the last check. */
+    /** Whether the last request to confirm the topic id got no answer for this topic. */
     boolean idInDoubt;
 
     /**
@@ -56,8 +56,8 @@ final class ReadState {
     Hold atRecord;
 
     /**
-     * The offset of the record at which the partition has waited, if an operator has asked to make it a dead letter; or
-     * -1.
+     * The offset of a record that has stopped the partition, and that an operator has asked to turn into a dead letter;
+     * or -1.
      */
     long releasedOffset = -1;
 
@@ -111,7 +111,8 @@ final class ReadState {
     }
 
     /**
-     * {@return why the lane does not fetch, or null} Of several reasons, it is the one that an operator must end first.
+     * {@return why the lane does not fetch, or null} If there are several reasons, this is the one that an operator
+     * must resolve first.
      */
     @Nullable
     Hold hold() {

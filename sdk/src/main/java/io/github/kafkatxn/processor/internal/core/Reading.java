@@ -41,8 +41,8 @@ public final class Reading {
 
     /**
      * {@return the partitions whose polled records the lane must drop, because the consumer has no valid position} A
-     * seek follows for each of them, so no record is lost. A paused or denied partition is not among them. Its pause
-     * can begin during a poll, and no seek follows, so the consumer would never return dropped records again.
+     * seek follows for each of them, so no record is lost. A pause or an authorization failure does not put a partition
+     * in this set. Either can begin during a poll, and no seek follows, so dropped records would be lost.
      */
     public Set<PartitionQueue> withoutPosition() {
         return where(state -> !state.is(Stage.READING)).collect(Collectors.toSet());
@@ -106,8 +106,9 @@ public final class Reading {
     }
 
     /**
-     * An operator asks to make a dead letter of the record at this offset. Returns whether the partition waits there,
-     * at a record that is no input, such as the group's own retry. The lane then reads it again, and writes the letter.
+     * An operator asks to make a dead letter of the record at this offset. Returns whether the partition has stopped
+     * there, at a record that does not belong in its topic, such as the group's own retry. If so, the lane reads the
+     * record again, and writes its dead letter.
      */
     boolean releaseAsDeadLetter(PartitionQueue queue, long offset) {
         ReadState state = queue.state;
@@ -126,8 +127,9 @@ public final class Reading {
     }
 
     /**
-     * If an operator has asked for the dead letter of the record at which the partition waited, marks it for that. Only
-     * the first record of a poll can be that record, because the consumer has sought back to it.
+     * Marks this record to become a dead letter, if it had stopped its partition and an operator has asked for that.
+     * Only the first record of a poll needs the check, because the consumer seeks back to the record that has stopped
+     * the partition.
      */
     void polled(BufferedRecord first) {
         ReadState state = first.queue.state;

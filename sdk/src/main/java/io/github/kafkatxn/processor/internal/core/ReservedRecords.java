@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds back a few records that have not run yet, so that the {@link DeadLetterGuard} can later see a success. The
- * guard gives up only a limited number of records in a row, and then waits until one succeeds. But the records of a
- * failing key wait for each other, while those of other keys run ahead. At the end of a backlog, only bad records would
- * be left, and none could succeed.
+ * guard allows only a limited number of dead letters in a row, and then waits until a record succeeds. But the records
+ * of a failing key wait for each other, while those of other keys run ahead. At the end of a backlog, only bad records
+ * would be left, and none could succeed.
  *
  * <p>So the last records of a partition wait until the guard needs a success. This delays no commit, because their
  * outputs would wait for the earlier records of the failing key anyway.
@@ -27,8 +27,8 @@ final class ReservedRecords {
     }
 
     /**
-     * {@return whether this record, which has not run yet, must wait until the guard needs a success} The later records
-     * of its partition then wait too.
+     * {@return whether this record, which has not run yet, is held back, so that its success can later rule out an
+     * outage} The later records of its partition then wait too.
      */
     boolean keeps(BufferedRecord record) {
         long limit = guard.limit();
@@ -51,8 +51,9 @@ final class ReservedRecords {
     }
 
     /**
-     * A transform has ended, so the guard may need a success now. Returns the partitions whose last records were held
-     * back, so that the scheduler tries them again.
+     * Returns the partitions whose last records were held back, so that the scheduler tries them again. Call this when
+     * a transform has ended: the {@link DeadLetterGuard} may now need one of those records to succeed, to rule out an
+     * outage.
      */
     List<PartitionQueue> reconsider() {
         if (keeping.isEmpty()) {

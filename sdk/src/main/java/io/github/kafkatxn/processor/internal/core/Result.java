@@ -20,9 +20,9 @@ public record Result(List<ProducerRecord<byte[], byte[]>> outputs, int bytes, Fa
     }
 
     /**
-     * Replaces the last output, which was too large for its retry topic, by the outputs of {@code next}. Earlier
-     * outputs stay. They exist only with a database, and belong to records that it has applied, but that compaction has
-     * deleted from the input since.
+     * Replaces the last output, which was too large for its retry topic, by the outputs of {@code next}. Any outputs
+     * before it stay. There are such outputs only with a database: they belong to input records that the database has
+     * applied, and that compaction has since deleted from the input topic.
      */
     Result endingWith(Result next) {
         if (outputs.size() <= 1) {

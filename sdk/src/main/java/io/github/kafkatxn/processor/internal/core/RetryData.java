@@ -5,8 +5,8 @@ record RetryData(History history, Batching batching) {
     /** Whether the record may be part of a batch. */
     enum Batching {
         /**
-         * Another system has refused the batch that began with this record, and has asked all transforms to wait. That
-         * blames no record, so this one begins a batch again.
+         * An external system has refused the batch that began with this record, and has asked all transforms to wait.
+         * No record is at fault, so this one runs in a batch again, and not alone.
          */
         REFUSED,
         /**
@@ -15,9 +15,9 @@ record RetryData(History history, Batching batching) {
          */
         SUSPECT,
         /**
-         * An outage has failed its batch, and it may join a batch again. If that batch fails too, the record runs alone
-         * from then on. The batch itself may cause the outage, for example by exceeding a rate limit, and would fail
-         * forever.
+         * The batch of this record has failed during an outage, so the record may join a batch once more. If that batch
+         * fails too, the record runs alone from then on. Otherwise a batch that itself causes the outage, for example
+         * by exceeding a rate limit, would fail forever.
          */
         REJOINED,
         ALONE

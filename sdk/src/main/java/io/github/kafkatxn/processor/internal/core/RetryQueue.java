@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Contains the failed records of a lane until their next attempt. A retry that is due normally runs before other
- * records, but slow retries must not take all the time of the workers. So other records come first for a while after an
- * attempt that has met an outage, and after each attempt of a record that has failed five times or more.
+ * records, but slow retries must not take all the time of the workers. So after two kinds of attempt, other records
+ * come first for a while: an attempt that has met an outage, and an attempt of a record that has failed five times or
+ * more.
  */
 final class RetryQueue {
     /**
@@ -63,8 +64,8 @@ final class RetryQueue {
     }
 
     /**
-     * Removes and returns a record whose retry is due, or null. With {@code onlyUrgent}, it leaves those that must let
-     * other records go first.
+     * Removes and returns a record whose retry is due, or null. With {@code onlyUrgent}, it skips the retries that
+     * currently have a lower priority than other waiting records.
      */
     @Nullable
     BufferedRecord poll(long now, boolean onlyUrgent) {

@@ -10,9 +10,9 @@ import java.util.List;
  */
 public record RetryRoute(List<String> retryTopics) {
     /**
-     * {@return the next retry topic of a record, or its dead letter} That is the topic after the one from which it was
-     * read, or after the one for which it was too large. An unreadable or rejected record becomes a dead letter at
-     * once.
+     * {@return the next retry topic of a record, or its dead letter} The next retry topic follows the topic from which
+     * the record was read. If the record was too large for a retry topic, the search continues after that one. An
+     * unreadable or rejected record skips the retry topics.
      */
     public Fate.Failed next(BufferedRecord record, History history, Verdict.GiveUp verdict) {
         Fate.Retry tooLarge = history.tooLargeMove();

@@ -43,7 +43,8 @@ public final class StatusView extends CoreView {
 
     /**
      * An operator asks for the dead letter of a record that is not in memory. Returns whether the partition has stopped
-     * at this offset, because the record is no input. The lane then reads it again, and {@link #released} returns it.
+     * at this offset, because the record does not belong in its topic. The lane then reads it again, and
+     * {@link #released} returns it.
      */
     public boolean releaseAsDeadLetter(PartitionQueue queue, long offset) {
         return !isLeaving(queue) && core.reading.releaseAsDeadLetter(queue, offset);
@@ -58,9 +59,9 @@ public final class StatusView extends CoreView {
     }
 
     /**
-     * {@return whether a worker has this record in a batch with later ones} If so, each of them runs alone at its next
-     * attempt. An operator's request for a dead letter needs that, because any record of a slow batch may be the slow
-     * one.
+     * Breaks up the batch that a worker is transforming, if it begins with this record: at the next attempt, each of
+     * its records runs alone. Returns whether there is such a batch. When an operator asks for the dead letter of a
+     * slow record, this finds out which record of the batch is the slow one.
      */
     public boolean separate(BufferedRecord oldest) {
         List<BufferedRecord> together = oldest.runsWith;

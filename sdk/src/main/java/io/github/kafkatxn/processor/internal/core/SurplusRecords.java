@@ -11,13 +11,16 @@ import java.util.stream.Stream;
  * them meanwhile.
  *
  * <p>It watches the records that have not started within the planned time, and measures for two seconds how quickly
- * they start. By then, idle members have returned to small polls. Otherwise one of them could acquire all released
- * records, and would have to release them again.
+ * they start. The two seconds also let idle members return to small polls. Otherwise one of them could acquire all
+ * released records, and would have to release them again.
  */
 final class SurplusRecords {
     private static final long MEASUREMENT = Duration.ofSeconds(2).toNanos();
 
-    /** The member releases records if the waiting ones would need more than this many times the planned second. */
+    /**
+     * The member releases records if the waiting ones would need more than this many times
+     * {@link AcquisitionSize#SOON}, the time planned for one poll.
+     */
     private static final int FAR_LONGER = 4;
 
     private final List<PartitionQueue> records;

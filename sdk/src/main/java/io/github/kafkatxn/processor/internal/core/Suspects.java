@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * The failed records of one topic, and what the successes of other records show about them. If another record succeeds
- * between two failures of a record, the system works, and that record is bad.
+ * The failed records of one topic, and what the successes of other records show about them. If another record begins
+ * after the first failure of a record and succeeds, the system works. If the failed record then fails again, it is bad.
  *
  * <p>It would not be enough to count the records that use up their attempts in a row. Bad records wait between their
  * attempts while good ones finish. So at the end of a backlog, all bad records fail in a row, although the system
@@ -24,8 +24,8 @@ final class Suspects {
         NONE,
 
         /**
-         * Weak evidence: another record has begun during the first attempt of this one, and has succeeded. An outage
-         * may have begun just after that, and failed this one.
+         * Weak evidence: another record has begun during the first attempt of this one, and has succeeded. This one may
+         * still be good, because an outage may have begun just after that success.
          */
         OVERTAKEN,
 
@@ -82,7 +82,7 @@ final class Suspects {
      * Notes that a record which began at {@code startedAt} has succeeded. That is evidence against the records that had
      * failed before.
      *
-     * @param vouches against how many failed records it counts as strong evidence. Without a limit, one record that
+     * @param vouches the most failed records that this one success can prove bad. Without a limit, one record that
      *     needs no database could succeed during an outage, and turn all waiting records into dead letters
      * @return the records about which there is new evidence
      */
@@ -117,8 +117,8 @@ final class Suspects {
     }
 
     /**
-     * Ends a failed attempt. Returns whether another record has succeeded during it. That success counts against this
-     * record only if it fails once more.
+     * Ends a failed attempt. Returns whether a success during that attempt has given new evidence that this record is
+     * bad. The evidence counts only if the record fails once more.
      */
     boolean attemptEnded(BufferedRecord record) {
         Suspect suspect = all.get(record);

@@ -3,7 +3,10 @@ package io.github.kafkatxn.processor.internal.core;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Consecutive records of one partition that belong to a worker, until it reports how the task has ended. */
+/**
+ * One unit of work for a worker: consecutive records of one partition. They belong to that worker until it reports how
+ * the task has ended.
+ */
 public final class Task {
     /** Null if the first record is the only one. */
     private final @Nullable List<BufferedRecord> records;

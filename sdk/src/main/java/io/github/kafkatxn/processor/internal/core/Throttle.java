@@ -12,8 +12,9 @@ public interface Throttle {
     long opensAt();
 
     /**
-     * {@return whether there is neither a rate limit nor a wait, so that transforms need not call {@link #start}} After
-     * a wait has ended, the answer can stay false until the next call of that method.
+     * {@return whether transforms may begin without calling {@link #start}} That is so if there is no rate limit, and
+     * no external system has asked the processor to wait. After such a wait, the answer can stay false until the next
+     * call of {@code start}.
      */
     boolean isFree(long now);
 

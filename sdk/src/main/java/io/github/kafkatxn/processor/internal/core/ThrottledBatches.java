@@ -1,10 +1,10 @@
 package io.github.kafkatxn.processor.internal.core;
 
 /**
- * Limits the records of a batch, after a system that the transform calls has refused it and asked the processor to
- * wait. Most systems limit calls, so a refused batch is repeated as it was. But some limit records, and never accept a
- * large batch. So repeated refusals halve the batches, and successes let them grow again. The success of a small batch
- * does not cancel the refusals of larger ones.
+ * Limits the number of records in a batch, after an external system has refused a batch and asked the processor to
+ * wait. Most systems limit the number of calls, so a refused batch is repeated as it was. But some limit the number of
+ * records, and never accept a large batch. So repeated refusals halve the batches, and successes let them grow again.
+ * The success of a small batch does not cancel the refusals of larger ones.
  */
 final class ThrottledBatches {
     private static final int REFUSALS_BEFORE_HALVING = 3;

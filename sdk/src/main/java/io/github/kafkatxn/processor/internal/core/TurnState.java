@@ -8,13 +8,16 @@ enum TurnState implements CheckedState<TurnState> {
     IDLE,
     /** Has an open transaction, and is the producer that gets the new outputs. */
     FILLING,
-    /** Takes no more outputs, and sends its offsets while the last outputs are still in flight. */
+    /**
+     * Takes no more outputs, and sends its offsets while the last outputs are still in flight. It still has the turn,
+     * so the other producer gets no outputs.
+     */
     SENDS_OFFSETS,
     /** The brokers have acknowledged all its outputs. It commits, while the other producer gets the new outputs. */
     HANDED_OVER,
     /**
      * Must abort its open transaction: an output was rejected, or the previous transaction was not committed or has an
-     * unknown outcome.
+     * unknown outcome. This producer still has the turn, so the other one gets no outputs.
      */
     MUST_ABORT;
 

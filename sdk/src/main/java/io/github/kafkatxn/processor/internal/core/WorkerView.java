@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WorkerView extends CoreView {
     /**
-     * No running task began after this time. When a worker reports a result, the next nanosecond serves as the current
-     * time, so that the worker need not read the clock for each record.
+     * No running task began after this time. When a worker reports a result, this value plus one nanosecond stands in
+     * for the current time, so that the worker need not read the clock for each record.
      */
     private long lastStart;
 
@@ -32,9 +32,10 @@ public final class WorkerView extends CoreView {
     }
 
     /**
-     * {@return a {@link Run}, in which the worker continues after this new task without the lock; or null} There is one
-     * only while a producer has an open transaction. That producer looks for outputs regularly, which ends the run and
-     * shows it the results. An idle producer waits for a signal, which a run would not give.
+     * {@return a {@link Run}, in which the worker continues after this new task without the lock; or null} A run is
+     * allowed only while a producer has an open transaction. That producer looks for outputs regularly, and each look
+     * ends the run and collects its results. An idle producer would never see the results, because it sleeps until it
+     * is woken, and a run wakes no thread.
      */
     public @Nullable Run runFrom(Task task) {
         return core.turns.waitsForRecords() ? null : core.scheduler.runFrom(task);
@@ -94,8 +95,8 @@ public final class WorkerView extends CoreView {
     }
 
     /**
-     * The first record of the task has failed. This ends the task, unless the answer is to give the record up. The
-     * worker then creates its dead letter or its record for a retry topic, and calls {@link #gaveUp}.
+     * The first record of the task has failed. This ends the task, unless the answer is {@link Consequence.Leaves}. In
+     * that case, the worker creates the dead letter or the record for a retry topic, and calls {@link #gaveUp}.
      *
      * @param existingTopics the output topics that are known to exist
      */
@@ -122,9 +123,8 @@ public final class WorkerView extends CoreView {
     }
 
     /**
-     * Turns the wait for a missing output topic into a dead letter, if the record is a retry whose input topic is
-     * deleted too, and it has waited long enough. Otherwise that leftover would stop the processor for all other
-     * topics.
+     * Makes a retried record a dead letter if its input and output topics are both deleted, and it has waited long
+     * enough for the output topic. Otherwise one leftover record of a deleted topic would stop the whole processor.
      */
     private Verdict limited(Task task, Verdict verdict, Set<String> existingTopics, long now) {
         return verdict instanceof Verdict.Outage outage

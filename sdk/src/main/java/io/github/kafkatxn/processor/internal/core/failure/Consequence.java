@@ -14,8 +14,8 @@ public sealed interface Consequence {
     record Waits(Throwable cause, boolean suspended) implements Consequence {}
 
     /**
-     * The record is given up. The worker must create its dead letter or its record for a retry topic, as the fate says,
-     * and report that with {@code gaveUp}.
+     * The record becomes a dead letter, or moves to a retry topic. The worker must create its dead letter or its record
+     * for a retry topic, as the fate says, and report that with {@code gaveUp}.
      *
      * @param inARow its number among the dead letters since the last success in its topic; 0 if it does not count. For
      *     a record from the replay topic, its number among the failed replays since the last successful one
@@ -29,8 +29,8 @@ public sealed interface Consequence {
     record Unprocessed() implements Consequence {}
 
     /**
-     * The processor must stop. No further transform starts: a later record would move the position in a database past
-     * this one, which would then never be applied.
+     * The processor must stop. No further transform starts. With a database, a later record would move the stored input
+     * position past the failed record, which would then never be applied.
      */
     record Stops(StopReason reason) implements Consequence {}
 }

@@ -24,9 +24,9 @@ public sealed interface Fate {
     /**
      * The record moves to a retry topic.
      *
-     * @param ownFailure whether the {@code DeadLetterGuard} takes the record for bad, and not for the victim of an
-     *     outage. If it fails with the same class of exception in the retry topic, it does not count against
-     *     {@code maxDeadLettersInARow} again, and waits for a success only if other records do
+     * @param ownFailure whether the record is marked as bad, rather than as a possible victim of an outage. A marked
+     *     record that fails with the same class of exception in the retry topic does not count against
+     *     {@code maxDeadLettersInARow} again. It waits for a success only while other records wait for one
      */
     record Retry(String topic, int attempts, Throwable cause, boolean ownFailure) implements Failed {}
 

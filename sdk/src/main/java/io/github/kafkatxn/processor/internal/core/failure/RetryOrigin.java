@@ -4,11 +4,13 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says where a record in a retry topic or the replay topic first came from, and when it is due. Its headers have that.
+ * Says where a record in a retry topic or the replay topic first came from, and when it is due. The lane reads this
+ * from the headers of the record.
  *
  * @param record as its transform receives it, with the original topic, partition, offset, timestamp and headers
  * @param dueAt no transform starts before this time
- * @param problem why the record is no retry of this processor, or null. It then becomes a dead letter at {@code dueAt}
+ * @param problem why the record is not a valid retry of this processor; null if it is valid. An invalid record becomes
+ *     a dead letter at {@code dueAt}
  * @param ownFailure the class of the exception for which the record was found bad when it moved here; null if an outage
  *     may have been the cause
  * @param isReplay whether the record is in the replay topic

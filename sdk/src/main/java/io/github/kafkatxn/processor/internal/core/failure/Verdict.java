@@ -11,8 +11,8 @@ public sealed interface Verdict {
     /**
      * The attempt counts, and the record gets another one after this delay.
      *
-     * @param exact whether the application has chosen the delay, or a longer one is useless. Otherwise the lane may
-     *     lengthen it
+     * @param exact whether the application has chosen the delay, or a longer delay would be useless. If false, the lane
+     *     may lengthen the delay
      */
     record TryAgain(Duration delay, boolean exact) implements Verdict {
         public TryAgain(Duration delay) {

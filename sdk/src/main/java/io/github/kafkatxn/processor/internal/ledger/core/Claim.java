@@ -10,8 +10,8 @@ import org.apache.kafka.common.Uuid;
  * @param records the offsets of the input records
  * @param floor the highest start offset of the share partition that the writer has seen, from a broker or in claims.
  *     The group has finished all input records below it
- * @param cut an offset of the ledger. Each claim before it is aborted, or has only records below the floor, so it may
- *     be deleted
+ * @param cut an offset of the ledger. The claims before it may be deleted, because each of them is aborted, or names
+ *     only records below the floor
  */
 public record Claim(Uuid id, OffsetRanges records, long floor, long cut) {
 

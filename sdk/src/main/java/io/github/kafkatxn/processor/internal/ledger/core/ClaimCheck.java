@@ -1,19 +1,22 @@
 package io.github.kafkatxn.processor.internal.ledger.core;
 
 /**
- * The result when a lane reads the ledger topic up to the claim that its open transaction has written there. The
- * transaction commits only if each of its claims is {@link #CLEAR}.
+ * Whether an open transaction may commit the input records that it has claimed in the ledger topic. The lane finds out
+ * by reading the ledger up to that claim. The transaction commits only if each of its claims is {@link #CLEAR}.
  */
 public enum ClaimCheck {
     /** The lane has not read the ledger as far as its own claim yet, and must read further. */
     UNREAD,
     /** No other transaction can commit these records. */
     CLEAR,
-    /** An earlier transaction has claimed one of the same records, and may be committed. This one must abort. */
+    /**
+     * An earlier transaction has claimed one of the same records, and might have committed. This transaction must
+     * abort.
+     */
     RIVAL,
     /**
-     * One of the records is below a start offset that the share partition has had. So the group has finished it, or the
-     * group's offsets were reset. The transaction must abort.
+     * The start offset of the share partition has, at some time, moved past one of the records. So the group has
+     * finished it, or the group's offsets were reset. The transaction must abort.
      */
     BELOW_FLOOR,
     /**

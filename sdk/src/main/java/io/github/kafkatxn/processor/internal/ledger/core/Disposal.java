@@ -26,9 +26,10 @@ public enum Disposal {
     RELEASE;
 
     /**
-     * Decides what to do with a record whose standing in the ledger is no longer open.
+     * Decides what to do with a record, once the lane knows what the ledger topic says about it.
      *
-     * @param ownClaim the id of the failed or doubtful transaction of this lane that had the record, if there is one
+     * @param ownClaim the claim id of this lane's own transaction with the record, if that transaction has failed or is
+     *     in doubt; otherwise null
      */
     public static Disposal of(Standing standing, @Nullable Uuid ownClaim) {
         if (standing instanceof Standing.Committed committed) {

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The claims that a lane has read from one partition of the ledger topic, without a gap. It keeps only the claims that
- * can still matter: those that may be committed, and have an input record at or above the floor. The <i>floor</i> is
- * the highest known start offset of the share partition, so the group has finished all records below it. If the ledger
- * is deleted beyond the position, the lane needs a new view. Not thread-safe.
+ * can still matter: those that might have been committed, and name an input record at or above the floor. The
+ * <i>floor</i> is the highest known start offset of the share partition, so the group has finished all records below
+ * it. If claims are deleted before this view has read them, the lane needs a new view. Not thread-safe.
  */
 public final class LedgerView {
     private final long beginning;
@@ -44,8 +44,9 @@ public final class LedgerView {
     }
 
     /**
-     * {@return the offset of the ledger before which the lane may delete claims} It is the highest such offset that any
-     * claim has named, so other readers can tell that deletion from a loss.
+     * {@return the offset of the ledger before which the lane may delete claims} Each claim announces such an offset,
+     * and this is the highest one read so far. Other readers see the same announcement, so they can tell this deletion
+     * from a loss of claims.
      */
     public long cut() {
         return cut;
@@ -57,8 +58,8 @@ public final class LedgerView {
     }
 
     /**
-     * {@return whether no claim that matters was deleted before this view began} That is certain if the partition
-     * begins at 0, or if a claim allows the deletion of everything before its first offset.
+     * {@return whether this view is sure to have missed no claim that still matters} That is so if the ledger partition
+     * begins at offset 0, or if some claim confirms that everything before its beginning was safe to delete.
      */
     public boolean isComplete() {
         return cut >= beginning;
@@ -115,18 +116,19 @@ public final class LedgerView {
     }
 
     /**
-     * Decides whether the transaction that has written this claim at this offset of the ledger may commit. It may not
-     * if an earlier claim that may be committed has one of its records.
+     * Decides whether the transaction that has written this claim at this offset of the ledger may commit. It must
+     * abort if an earlier claim names one of the same records, and that claim's transaction might have committed.
      */
     public ClaimCheck check(Claim own, long offset) {
         if (position <= offset) {
             return ClaimCheck.UNREAD;
         }
         if (!isComplete()) {
-            // The ledger begins later than any claim in this view allows. A processor deletes claims only after it has
-            // read a claim that allows it. That claim precedes each one that is written after the deletion. So if this
-            // view has created the own claim, it must have read the permission by now, and something else has deleted
-            // the claims. If the own claim is older than this view, the permission may still follow it.
+            // The start of the ledger was deleted, and no claim read so far permits that. A processor deletes only
+            // after it has read a claim that permits it, so the permission precedes every claim written after the
+            // deletion. If this view has created `own`, the permission would have been read by now, so something else
+            // has deleted the claims. If `own` is older than this view, the permission may still come later in the
+            // ledger.
             return own.id().equals(ownClaim) ? ClaimCheck.CLAIMS_LOST : ClaimCheck.UNCERTAIN;
         }
         if (claims.headMap(offset).values().stream()

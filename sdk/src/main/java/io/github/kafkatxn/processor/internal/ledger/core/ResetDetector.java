@@ -3,9 +3,9 @@ package io.github.kafkatxn.processor.internal.ledger.core;
 import java.time.Duration;
 
 /**
- * Decides what it means if a member has a record below the floor, which is the highest start offset that its share
- * partition is known to have had. Usually the member lost its lock long ago, and another member has finished the
- * record. The coordinator then reports a start offset at or above the floor.
+ * Decides why a member holds a record that the start offset of its share partition has already passed. The highest
+ * known start offset is the <i>floor</i>. Usually the member lost its lock long ago, and another member has finished
+ * the record. The coordinator then reports a start offset at or above the floor.
  *
  * <p>But if the start offset stays lower, an operator has reset the group's offsets. The record is then due again, and
  * the ledger may no longer show whether it was committed. So the processor must stop.

@@ -26,9 +26,9 @@ public sealed interface Standing {
     record Contested(long ledgerOffset) implements Standing {}
 
     /**
-     * The record is below {@code floor}, a start offset that the share partition has had, so its claim may be deleted.
-     * The lane must neither process nor accept it. {@link ResetDetector} decides whether the group has finished it, or
-     * the group's offsets were reset.
+     * The start offset of the share partition has once reached {@code floor}, and the record is below that. So the
+     * ledger may no longer have its claim. The lane must neither process nor accept it. {@link ResetDetector} decides
+     * whether the group has finished it, or the group's offsets were reset.
      */
     record BelowFloor(long floor) implements Standing {}
 }

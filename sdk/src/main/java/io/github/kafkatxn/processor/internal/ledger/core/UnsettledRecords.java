@@ -34,8 +34,9 @@ public final class UnsettledRecords<R> {
     public record Reset(TopicPartition input, long startOffset, long floor) {}
 
     /**
-     * The waiting records that the start offset of their share partition has passed, so that the group has finished
-     * them. If a reset of the group's offsets was found instead, there are none, and the processor must stop.
+     * The waiting records that the group has finished: the start offset of their share partition has passed them. If
+     * {@code reset} is not null, the group's offsets were reset instead. Then there are no records, and the processor
+     * must stop.
      */
     public record Finished<R>(
             Map<R, Standing> records, @Nullable Reset reset) {}
@@ -111,8 +112,8 @@ public final class UnsettledRecords<R> {
     }
 
     /**
-     * {@return for each input partition, the ledger offset of the first claim that has a waiting record, and is not
-     * known to be committed or aborted} The lane must look that up.
+     * {@return for each input partition, the ledger offset from which the lane must look up whether claims were
+     * committed} It is the offset of the first claim that names a waiting record, and whose outcome is unknown.
      */
     public Map<TopicPartition, Long> contested() {
         Map<TopicPartition, Long> contested = new LinkedHashMap<>();
@@ -124,7 +125,10 @@ public final class UnsettledRecords<R> {
         return contested;
     }
 
-    /** {@return the records for which the ledger has a final answer: a transaction has committed them, or none has} */
+    /**
+     * {@return the records that need no further request: a transaction has committed them, or no claim is known that
+     * could have}
+     */
     public Map<R, Standing> decided() {
         Map<R, Standing> decided = standings();
         decided.values()
@@ -137,9 +141,9 @@ public final class UnsettledRecords<R> {
     }
 
     /**
-     * Decides about the records below the highest known start offset of their share partition, by the start offsets
-     * that a coordinator has just reported. Either the group has finished them, or its offsets were reset, or they wait
-     * longer.
+     * Decides about the records below the highest known start offset of their share partition. It compares that offset
+     * with the start offset that a coordinator has just reported. There are three outcomes: the group has finished the
+     * records, the group's offsets were reset, or the records wait longer.
      */
     public Finished<R> finished(Map<TopicPartition, Long> startOffsets, long now) {
         Map<R, Standing> finished = new LinkedHashMap<>();

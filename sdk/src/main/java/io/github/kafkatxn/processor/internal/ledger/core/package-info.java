@@ -16,9 +16,9 @@
  *
  * <ol>
  *   <li><b>Claim.</b> A transaction writes a {@code Claim} with the offsets of its input records, beside their outputs.
- *   <li><b>Check.</b> The lane reads the ledger with {@code read_uncommitted} through its own claim. It commits only if
- *       no earlier claim that may be committed has one of its records, and no record is below the floor. Otherwise it
- *       aborts at once.
+ *   <li><b>Check.</b> The lane reads the ledger with {@code read_uncommitted} through its own claim. It aborts at once
+ *       if an earlier claim names one of the same records and might have been committed, or if a record is below the
+ *       floor. Only otherwise does it commit.
  *   <li><b>Settle.</b> After any failed or doubtful transaction, the lane looks up each claim with one of its records
  *       with {@code read_committed}. It drops the records of committed claims, and sends the others again. It does not
  *       trust the producer about an abort, because the client can repeat a commit whose response was lost.
