@@ -17,8 +17,9 @@ final class RetryDelays {
     private boolean longWaitDidNotHelp;
 
     /**
-     * Whether the last delay could not be lengthened, for example because the application has chosen it. A dead letter
-     * after such a delay does not show that a longer wait is useless.
+     * Whether the last retry delay had to be used unchanged, for example because the application has chosen it.
+     * Normally, if a record becomes a dead letter despite lengthened delays, this class stops lengthening them. It must
+     * not do so if this field is true, because the longer delay was then not tried.
      */
     private boolean exact;
 

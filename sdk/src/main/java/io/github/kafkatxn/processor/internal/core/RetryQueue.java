@@ -24,7 +24,10 @@ final class RetryQueue {
     private static final class Line {
         final PriorityQueue<Delayed> records = new PriorityQueue<>(Comparator.comparingLong(Delayed::dueAt));
 
-        /** Before this time, these retries run only if no other record is ready. */
+        /**
+         * Before this time, a retry from {@link #records} runs only if no other record is ready, even if the retry is
+         * due. This keeps slow retries from taking all the time of the workers.
+         */
         long urgentFrom = Times.AT_ONCE;
 
         long dueAt() {
@@ -57,7 +60,9 @@ final class RetryQueue {
             early.urgentFrom = now + timePerWorker;
         } else if (task.first.history().failedAttempts() >= FAILURES_BEFORE_LATE_ATTEMPTS) {
             line = late;
-            // Space these retries apart, so that they use at most half of the workers' time.
+            // This record has failed many times. Let other records come first for as long as its attempt took, divided
+            // by the number of workers. Then the records with many failures use at most half of the workers' time while
+            // other records wait.
             late.urgentFrom = Math.max(now, late.urgentFrom) + timePerWorker;
         }
         line.records.add(new Delayed(task.first, now + delay.toNanos()));

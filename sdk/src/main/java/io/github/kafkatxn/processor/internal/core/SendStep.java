@@ -7,7 +7,11 @@ public sealed interface SendStep {
     /** Send all outputs of these records, in order. With {@code flushEach}, flush after each record. */
     record Send(List<BufferedRecord> records, boolean flushEach) implements SendStep {}
 
-    /** Flush, and report the acknowledgement. The transaction may take more records if no broker has throttled. */
+    /**
+     * Flush, and report when the brokers have acknowledged the outputs. The flush shows whether a broker throttles the
+     * producer because of a quota. If none does, the transaction may take more records. Otherwise it ends, so that the
+     * quota cannot delay it beyond its timeout.
+     */
     record Flush() implements SendStep {}
 
     /** There is nothing to send now. Ask again at this time, or earlier if the state of the lane changes. */

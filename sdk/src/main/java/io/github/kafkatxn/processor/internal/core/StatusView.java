@@ -21,8 +21,8 @@ public final class StatusView extends CoreView {
     }
 
     /**
-     * {@return why the lane does not fetch from the partition} A buffered record may block the partition too, which
-     * {@link #blocker} reports.
+     * {@return why the lane does not fetch from the partition, for example a pause; empty if there is no such reason to
+     * report} A record in memory may block the partition too, which {@link #blocker} reports.
      */
     public Optional<Hold> hold(PartitionQueue queue) {
         Hold hold = queue.state.hold();
@@ -42,9 +42,10 @@ public final class StatusView extends CoreView {
     }
 
     /**
-     * An operator asks for the dead letter of a record that is not in memory. Returns whether the partition has stopped
-     * at this offset, because the record does not belong in its topic. The lane then reads it again, and
-     * {@link #released} returns it.
+     * An operator asks for the dead letter of a record that is not in memory. That is possible if the record blocks its
+     * partition because it does not belong in its topic, such as the group's own dead letter in an input topic. Returns
+     * whether such a record is at this offset, and the lane is not giving up the partition. If so, the lane fetches the
+     * record again to make it a dead letter, and {@link #released} then returns it.
      */
     public boolean releaseAsDeadLetter(PartitionQueue queue, long offset) {
         return !isLeaving(queue) && core.reading.releaseAsDeadLetter(queue, offset);

@@ -11,8 +11,9 @@ import java.util.stream.Stream;
  * them meanwhile.
  *
  * <p>It watches the records that have not started within the planned time, and measures for two seconds how quickly
- * they start. The two seconds also let idle members return to small polls. Otherwise one of them could acquire all
- * released records, and would have to release them again.
+ * they start. This delay has a second purpose. After the quick records, the other members still ask for many records
+ * with each poll, and an idle member needs up to two seconds to lower that number. If the release came sooner, one
+ * member could acquire all released records, and would have to release them too.
  */
 final class SurplusRecords {
     private static final long MEASUREMENT = Duration.ofSeconds(2).toNanos();

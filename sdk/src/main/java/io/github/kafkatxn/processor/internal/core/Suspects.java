@@ -41,8 +41,9 @@ final class Suspects {
         Evidence evidence = Evidence.NONE;
 
         /**
-         * The evidence that existed before the running attempt began. Only that counts if the attempt fails: a success
-         * during the attempt may mean that the system has recovered just too late for it.
+         * The evidence that this record is bad, as it was before the record's running attempt began. If the attempt
+         * fails, only this evidence counts. Another record may succeed during the attempt, but that may only mean that
+         * an outage has ended just too late for this attempt.
          */
         Evidence earlier = Evidence.NONE;
 
@@ -79,8 +80,8 @@ final class Suspects {
     }
 
     /**
-     * Notes that a record which began at {@code startedAt} has succeeded. That is evidence against the records that had
-     * failed before.
+     * Notes that a record which began at {@code startedAt} has succeeded. The success shows that the system works, so
+     * it is evidence that the records which had failed before it began are bad, and not victims of an outage.
      *
      * @param vouches the most failed records that this one success can prove bad. Without a limit, one record that
      *     needs no database could succeed during an outage, and turn all waiting records into dead letters
@@ -109,7 +110,9 @@ final class Suspects {
     }
 
     /**
-     * {@return the evidence against a record that has just failed again} Only successes from before that attempt count.
+     * {@return how strongly the successes of other records suggest that this record is bad, after it has just failed
+     * again} Only successes from before the failed attempt count. A success during the attempt may only mean that an
+     * outage has ended just too late for it.
      */
     Evidence confirmed(BufferedRecord record) {
         Suspect suspect = all.get(record);

@@ -19,8 +19,9 @@ final class ThrottledBatches {
     }
 
     /**
-     * Counts a refused batch, and halves the limit at each third one. Batches that ran at the same time are refused
-     * together, so they count once.
+     * Counts a refused batch. At each third refusal, the limit becomes half the size of the largest batch among those
+     * refusals, and at most half of the old limit, but at least 1. Batches that ran at the same time are refused
+     * together, so they count as one refusal.
      */
     void refused(Task task, long now) {
         largestRefused = Math.min(limit, Math.max(largestRefused, task.size()));

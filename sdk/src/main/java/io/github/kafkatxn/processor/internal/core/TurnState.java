@@ -9,15 +9,18 @@ enum TurnState implements CheckedState<TurnState> {
     /** Has an open transaction, and is the producer that gets the new outputs. */
     FILLING,
     /**
-     * Takes no more outputs, and sends its offsets while the last outputs are still in flight. It still has the turn,
-     * so the other producer gets no outputs.
+     * Takes no more outputs, and sends its offsets while the last outputs are still in flight. New outputs wait: in
+     * this state, neither of the lane's two producers gets them.
      */
     SENDS_OFFSETS,
-    /** The brokers have acknowledged all its outputs. It commits, while the other producer gets the new outputs. */
+    /**
+     * The brokers have acknowledged all outputs of this producer. A lane has two producers, so this one commits while
+     * the other one gets the new outputs.
+     */
     HANDED_OVER,
     /**
      * Must abort its open transaction: an output was rejected, or the previous transaction was not committed or has an
-     * unknown outcome. This producer still has the turn, so the other one gets no outputs.
+     * unknown outcome. Until the abort, neither of the lane's two producers gets new outputs.
      */
     MUST_ABORT;
 

@@ -24,7 +24,7 @@ public final class WorkerView extends CoreView {
         super(core);
     }
 
-    /** {@return the records that a worker transforms next, or null} */
+    /** {@return the records that a worker transforms next; null if none can start now} */
     public @Nullable Task nextTask(long now) {
         core.measureAcquisition(now);
         lastStart = now;
@@ -32,10 +32,11 @@ public final class WorkerView extends CoreView {
     }
 
     /**
-     * {@return a {@link Run}, in which the worker continues after this new task without the lock; or null} A run is
-     * allowed only while a producer has an open transaction. That producer looks for outputs regularly, and each look
-     * ends the run and collects its results. An idle producer would never see the results, because it sleeps until it
-     * is woken, and a run wakes no thread.
+     * {@return a {@link Run}, which lets the worker go from this new task to the following records without taking the
+     * lane's lock; null if the worker must report the result of the task as usual} A run is allowed only while a
+     * producer has an open transaction. That producer checks for new outputs regularly, and each check ends the run and
+     * collects its results. An idle producer would never see the results, because it sleeps until it is woken, and a
+     * run wakes no thread.
      */
     public @Nullable Run runFrom(Task task) {
         return core.turns.waitsForRecords() ? null : core.scheduler.runFrom(task);
@@ -115,16 +116,20 @@ public final class WorkerView extends CoreView {
     }
 
     /**
-     * Call this before {@link #failed} if the deserializer of the value has thrown. Such failures are counted
-     * separately, because a tombstone can succeed although that deserializer is broken.
+     * Call this before {@link #failed} if the deserializer of the value has thrown. The lane takes the success of
+     * another record as evidence that a failed record is bad. But a tombstone succeeds even if the deserializer of the
+     * values is broken, and good records would then become dead letters. So the lane counts these failures separately,
+     * and only a record with a value counts as a success for them.
      */
     public void valueFailed(Task task) {
         task.valueFailed = true;
     }
 
     /**
-     * Makes a retried record a dead letter if its input and output topics are both deleted, and it has waited long
-     * enough for the output topic. Otherwise one leftover record of a deleted topic would stop the whole processor.
+     * Changes the verdict for a record from a retry topic or the replay topic, if its original input topic and its
+     * output topic are both deleted. Once the lane has waited long enough for the output topic to appear, the record
+     * becomes a dead letter. A missing output topic normally stops the processor after that wait, so one leftover
+     * record of a deleted topic would stop all other topics too.
      */
     private Verdict limited(Task task, Verdict verdict, Set<String> existingTopics, long now) {
         return verdict instanceof Verdict.Outage outage
@@ -141,7 +146,11 @@ public final class WorkerView extends CoreView {
         }
     }
 
-    /** The first record of the task has its dead letter, or its record for a retry topic. */
+    /**
+     * The worker has created the dead letter for the first record of the task, or its copy for a retry topic, after
+     * {@link #failed} had returned {@link Consequence.Leaves} or an operator had asked for the dead letter. Accepts
+     * that result, and ends the task.
+     */
     public void gaveUp(Task task, Result result) {
         core.transforms.gaveUp(task, result, lastStart + 1);
         outputsAdded(task);
@@ -160,7 +169,10 @@ public final class WorkerView extends CoreView {
         }
     }
 
-    /** {@return how many records polls have returned, for each partition of a topic with uncommitted records} */
+    /**
+     * {@return for each partition of this topic, the total number of records that the lane has received from polls} A
+     * partition without uncommitted records is left out.
+     */
     public Map<PartitionQueue, Long> received(String topic) {
         return core.partitions.stream()
                 .filter(queue -> queue.size() > 0 && queue.partition.topic().equals(topic))
@@ -181,7 +193,7 @@ public final class WorkerView extends CoreView {
         return !isClosed() && !core.outages.isEmpty();
     }
 
-    /** {@return since when a record waits for the end of an outage} */
+    /** {@return since when this record waits for the end of an outage; empty if it does not wait for one} */
     public OptionalLong outageSince(BufferedRecord record) {
         return core.outages.since(record);
     }

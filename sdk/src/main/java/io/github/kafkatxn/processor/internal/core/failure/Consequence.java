@@ -17,8 +17,10 @@ public sealed interface Consequence {
      * The record becomes a dead letter, or moves to a retry topic. The worker must create its dead letter or its record
      * for a retry topic, as the fate says, and report that with {@code gaveUp}.
      *
-     * @param inARow its number among the dead letters since the last success in its topic; 0 if it does not count. For
-     *     a record from the replay topic, its number among the failed replays since the last successful one
+     * @param inARow its number in the current series of failed records of its topic that count against
+     *     {@code maxDeadLettersInARow}. A success ends the series. The number is 0 if this record does not count
+     *     against that limit, for example because it is known to be bad. For a record from the replay topic, it is the
+     *     number of failed replays since the last successful one
      */
     record Leaves(Fate.Failed fate, long inARow) implements Consequence {}
 

@@ -15,7 +15,7 @@ public sealed interface Fate {
         /** {@return the last failure} */
         Throwable cause();
 
-        /** {@return the word for that copy of the record in log lines and error messages} */
+        /** {@return "retry" or "dead letter", for log lines and error messages about the failed record} */
         default String noun() {
             return this instanceof Retry ? "retry" : "dead letter";
         }
@@ -24,9 +24,12 @@ public sealed interface Fate {
     /**
      * The record moves to a retry topic.
      *
-     * @param ownFailure whether the record is marked as bad, rather than as a possible victim of an outage. A marked
-     *     record that fails with the same class of exception in the retry topic does not count against
-     *     {@code maxDeadLettersInARow} again. It waits for a success only while other records wait for one
+     * @param ownFailure whether the lane considers the record itself to be the cause of the failure, rather than an
+     *     outage. If so, the copy in the retry topic gets a header with the class of the exception. If the record uses
+     *     up its attempts there with the same class, it goes to the next retry topic or the dead-letter topic without
+     *     counting against {@code maxDeadLettersInARow} again. So it need not wait until the success of another record
+     *     rules out an outage. The header gives no such exemption while records of the same input topic without a
+     *     matching header wait for a success, because they suggest an outage
      */
     record Retry(String topic, int attempts, Throwable cause, boolean ownFailure) implements Failed {}
 

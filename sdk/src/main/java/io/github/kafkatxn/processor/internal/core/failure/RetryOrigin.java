@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
  * @param dueAt no transform starts before this time
  * @param problem why the record is not a valid retry of this processor; null if it is valid. An invalid record becomes
  *     a dead letter at {@code dueAt}
- * @param ownFailure the class of the exception for which the record was found bad when it moved here; null if an outage
- *     may have been the cause
+ * @param ownFailure the class name of the exception that has sent the record to this retry topic, if the lane then
+ *     considered the record itself to be the cause; null if an outage may have been the cause. See {@link Fate.Retry}
+ *     for the effect
  * @param isReplay whether the record is in the replay topic
  */
 public record RetryOrigin(

@@ -25,7 +25,10 @@ public final class LedgerView {
     private long floor;
     private long cut;
 
-    /** The last claim that this view has created. */
+    /**
+     * The id of the last claim that {@link #claim} has created; null before the first one. By this id, {@link #check}
+     * recognises a claim that is newer than this view.
+     */
     private @Nullable Uuid ownClaim;
 
     /** @param beginning the first offset of the ledger partition, which a broker has already reported */
@@ -106,8 +109,10 @@ public final class LedgerView {
     }
 
     /**
-     * {@return the claim that a transaction writes for these records} It also names the offset of the first claim that
-     * still matters, so that older ones can be deleted. A lane has only one open claim in a ledger partition at a time.
+     * {@return the claim that a transaction writes to the ledger for these input records} The claim also names the
+     * ledger offset of the oldest claim that is still needed, so that older ones can be deleted. The view remembers
+     * only the id of the last claim that it has created. That is enough for {@link #check}, because a lane has only one
+     * open claim in a ledger partition at a time.
      */
     public Claim claim(Uuid id, OffsetRanges records) {
         ownClaim = id;
@@ -124,11 +129,14 @@ public final class LedgerView {
             return ClaimCheck.UNREAD;
         }
         if (!isComplete()) {
-            // The start of the ledger was deleted, and no claim read so far permits that. A processor deletes only
-            // after it has read a claim that permits it, so the permission precedes every claim written after the
-            // deletion. If this view has created `own`, the permission would have been read by now, so something else
-            // has deleted the claims. If `own` is older than this view, the permission may still come later in the
-            // ledger.
+            // The oldest claims of the ledger partition were deleted, and no claim read so far announces that they may
+            // be. A processor deletes claims only after it has read such an announcement. So the announcement is in the
+            // ledger before every claim that was written after the deletion.
+            //
+            // If this view has created `own`, then `own` was written after the deletion, and the view has read up to it
+            // without finding the announcement. So something other than a processor has deleted the claims, such as
+            // retention. If `own` is older than this view, it may be older than the deletion too, and the announcement
+            // may still follow.
             return own.id().equals(ownClaim) ? ClaimCheck.CLAIMS_LOST : ClaimCheck.UNCERTAIN;
         }
         if (claims.headMap(offset).values().stream()

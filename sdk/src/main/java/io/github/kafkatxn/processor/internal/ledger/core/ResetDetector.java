@@ -19,7 +19,8 @@ public final class ResetDetector {
 
     public enum Verdict {
         /**
-         * The start offset has reached the floor, so the offsets were not reset, and the group has finished the record.
+         * The reported start offset of the share partition is at least as high as any known before. So the group's
+         * offsets were not reset, and the group has finished the record.
          */
         FINISHED,
         /** The start offset is too low, but may only be outdated. The lane keeps the records, and asks again. */

@@ -126,8 +126,9 @@ public final class UnsettledRecords<R> {
     }
 
     /**
-     * {@return the records that need no further request: a transaction has committed them, or no claim is known that
-     * could have}
+     * {@return the waiting records about which the lane needs to ask the brokers nothing more} For each of them, either
+     * the ledger shows that a transaction has committed it, or the lane knows of no transaction that might have
+     * committed it.
      */
     public Map<R, Standing> decided() {
         Map<R, Standing> decided = standings();
