@@ -9,9 +9,10 @@ import java.util.List;
  * that one transaction has all records of a poll.
  *
  * <p>The member acquires nothing while it has as many uncommitted results as workers, because the brokers are then slow
- * or unavailable. It also acquires nothing while a record has not started, for example because it waits for the ledger,
- * or must run alone. A record runs alone if it may have crashed earlier members, because another crash would raise the
- * delivery count of each new record too.
+ * or unavailable. It also acquires nothing while one of its records still waits for its transform to begin. For
+ * example, the record may wait for the ledger, the topic that shows which records the group has already processed. Or
+ * it may have crashed earlier members, and so must run alone: another crash would raise the delivery count of each new
+ * record too.
  */
 final class AcquisitionRoom {
     /**

@@ -123,9 +123,10 @@ public final class AcquisitionSize {
     }
 
     /**
-     * {@return how many records the next poll should acquire} Once a second, this size is capped at twice the largest
-     * number of offsets that recent polls have used. Otherwise a member would keep a large size while it is idle, and
-     * then acquire far too many records if the next ones are slow.
+     * {@return how many records the next poll should acquire} Once a second, this size is capped at twice the most
+     * records that the member has recently acquired at a time. Gaps between their offsets, such as transaction markers,
+     * count as records. Without the cap, a member would keep a large size while it is idle, and then acquire far too
+     * many records if the next ones are slow.
      */
     int size(long now) {
         if (now >= reviewAt) {

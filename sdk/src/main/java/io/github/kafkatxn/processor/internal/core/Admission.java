@@ -36,8 +36,9 @@ public final class Admission {
      * The decision for the polled records of one partition: the lane buffers {@code records}, and has dropped
      * {@code skipped} others.
      *
-     * @param rewindTo the first record that the consumer must return again, or null
-     * @param hold why the partition waits at that record, or null
+     * @param rewindTo the first polled record that the lane has left for a later poll, so the consumer must seek back
+     *     to it; null if the lane has left none
+     * @param hold why the partition must wait before the consumer fetches that record again; null if it need not wait
      */
     public record Admitted(
             List<BufferedRecord> records,

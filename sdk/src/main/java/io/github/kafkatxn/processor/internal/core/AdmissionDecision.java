@@ -25,8 +25,9 @@ public sealed interface AdmissionDecision {
     record Skip() implements AdmissionDecision {}
 
     /**
-     * The partition stops at this record until {@link Reading#release}, for example while another group may still
-     * process it.
+     * The lane reads neither this record nor later ones of its partition until {@link Reading#release} ends the wait.
+     * For example, the application has changed its group id, and this is a retry that the former group has written.
+     * While that group may still process the record, this lane must not process it too.
      */
     record Wait(WaitReason reason, String detail) implements AdmissionDecision {}
 

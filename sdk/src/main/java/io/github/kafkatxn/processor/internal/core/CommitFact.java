@@ -60,7 +60,8 @@ public sealed interface CommitFact {
     /**
      * The outputs that the producer could not deliver.
      *
-     * @param sentAlone the record whose outputs have failed, if the producer has flushed after each record
+     * @param sentAlone the input record whose outputs have failed. The producer knows it only if it has flushed after
+     *     each record, as it does to find the cause of an earlier failure. Otherwise null
      * @param partlyDelivered whether a broker has acknowledged an output of that record
      */
     record Undelivered(List<FailedOutput> outputs, @Nullable BufferedRecord sentAlone, boolean partlyDelivered)

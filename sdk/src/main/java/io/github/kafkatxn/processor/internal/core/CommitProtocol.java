@@ -165,10 +165,11 @@ public final class CommitProtocol {
     }
 
     /**
-     * Handles a failure to add the offsets or the share acknowledgements. A share member that has stalled can hold
-     * thousands of records that other members have finished. It learns that only when a transaction with these records
-     * is refused. So a refusal lets the next transaction grow (see {@link Pace}); otherwise the lane would drop these
-     * records only ten at a time. After a timeout, transactions do not grow, because the brokers may still be slow.
+     * Handles a failure to add the offsets or the share acknowledgements. A member of a share group that has stalled
+     * can hold thousands of records that other members have finished. It learns that only when a transaction with these
+     * records is refused. After a failure, {@link Pace} may have limited transactions to ten records, and normally only
+     * commits raise that limit. The lane would then drop the finished records only ten at a time. So in a share group,
+     * a refusal may raise the limit too. A timeout does not, because the brokers may still be slow.
      */
     private CommitStep inputFailed(Failed failed) {
         if (rules.evidence() == CommitRules.Evidence.NONE && !(failed.error().cause() instanceof TimeoutException)) {
@@ -264,12 +265,14 @@ public final class CommitProtocol {
     }
 
     private CommitStep aborted(boolean succeeded) {
-        // After the abort, the producer can be used again, unless it has noticed that a topic was created again. A
-        // stopping lane keeps even such a producer: it creates no new one, and this one may still commit the records of
-        // other topics.
+        // After the abort, the producer can be used again, unless it has failed because a topic has a new id. The topic
+        // may have been deleted and recreated, or the producer may have reached a mirror cluster, which only a new
+        // producer leaves again. A stopping lane keeps the producer even then: it creates no new one, and this one may
+        // still commit the records of other topics.
         usable = succeeded && (stopping || !TopicRecreation.needsNewProducer(cause()));
-        // Check the age of the transaction only after the abort, because a slow abort also shows that the brokers are
-        // slow.
+        // If the transaction has used more than half of its timeout, or a send has timed out, the brokers count as
+        // slow, and the next transactions get fewer records. Check that only after the abort, so that the time of a
+        // slow abort counts too.
         if (isSlow()) {
             symptom = slowSymptom();
             usable &= failure == null;
@@ -337,7 +340,8 @@ public final class CommitProtocol {
 
     private CommitStep reported(Pause pause) {
         if (stopping && usable && isPermanent()) {
-            // No further attempt can succeed, so the stop must not wait for one.
+            // The lane is stopping, and each further transaction would fail too, for example for lack of a permission.
+            // So commit nothing more; otherwise the shutdown would wait for retries that cannot succeed.
             core.endCommits();
         }
         return resendAt(now + pause.duration().toNanos());
@@ -346,7 +350,8 @@ public final class CommitProtocol {
     private CommitStep resendAt(long time) {
         retryAt = time;
         if (outcome == CommitOutcome.UNANSWERED || (!usable && stopping)) {
-            // During a stop, the lane does not replace a producer whose transaction has failed.
+            // The lane is stopping, and cannot send the outputs again. Either they may already be committed, or it
+            // would need a new producer, and a stopping lane creates none after a failed transaction.
             return giveUp();
         }
         // If the abort has failed, the offsets that this transaction has already sent are still pending. The lane's
@@ -375,9 +380,9 @@ public final class CommitProtocol {
     }
 
     /**
-     * Ends all commits of a stopping lane. It first waits for the previous transaction, which may still commit. The
-     * records of this transaction are not given back, because the other producer must not send them again: they may be
-     * committed.
+     * Lets a stopping lane commit nothing more. A lane has two producers, and the other one may still be committing the
+     * previous transaction, so first wait for that transaction to end. The records of this transaction are not queued
+     * for sending again: they may be committed, and the other producer would then duplicate their outputs.
      */
     private CommitStep giveUp() {
         if (core.waitsForPrevious(transaction.producer)) {

@@ -55,8 +55,9 @@ public sealed interface CommitStep {
         CommitFact probe(Probe step);
 
         /**
-         * Fetches the committed offsets from the broker that has accepted the trial write. Returns {@code Offsets} or
-         * {@code Failed}.
+         * Fetches the committed offsets from the broker that has just accepted the offsets which {@link #probe} wrote
+         * as a trial. Only the current group coordinator accepts them, so its answer is up to date. Returns
+         * {@code Offsets} or {@code Failed}.
          */
         CommitFact askProbedBroker(AskProbedBroker step) throws InterruptedException;
 
@@ -84,14 +85,17 @@ public sealed interface CommitStep {
     /**
      * How a transaction has ended.
      *
-     * @param outcome null if the commit was confirmed at once, or was certainly not made
-     * @param wasInDoubt whether the error has left the outcome open, as a timeout does; false if a broker has refused
-     *     the commit
+     * @param outcome what the lane has found out about a commit that the coordinator did not confirm at once. Null if
+     *     there was nothing to find out: the first commit call has succeeded, the transaction has failed before that
+     *     call, or a broker has refused the commit in a share group
+     * @param wasInDoubt whether the last failure of the transaction has left open whether it was committed, as a commit
+     *     that times out does; false if nothing has failed, or a broker has refused the commit
      */
     record Ending(@Nullable CommitOutcome outcome, boolean wasInDoubt) {}
 
     /**
-     * Wait until the other producer's transaction has advanced, and then ask for the next step again. The caller of
+     * Wait until the previous transaction has ended, and then ask for the next step again. A lane has two producers,
+     * whose transactions must end in order, and the previous transaction belongs to the other one. The caller of
      * {@link CommitProtocol} does the waiting, so this step has no action.
      */
     record Wait() implements CommitStep {
@@ -254,8 +258,8 @@ public sealed interface CommitStep {
      * Count and log a failed transaction for which the cluster is to blame, rather than a record. The answer is the
      * pause before the next transaction.
      *
-     * @param hasDiscardedOutputs whether some outputs were discarded, so that the next attempt differs from this
-     *     transaction
+     * @param hasDiscardedOutputs whether the lane has discarded the outputs of some records, because they have made the
+     *     transaction fail. The log then must not say that the next transaction sends the same outputs again
      */
     record ReportFailure(TxnError reason, boolean hasDiscardedOutputs) implements CommitStep {
         @Override

@@ -34,8 +34,9 @@ final class Concurrency {
     }
 
     /**
-     * Halves the limit, unless the task began before the last halving. Parallel calls are refused together, and must
-     * count as one refusal.
+     * An external system has refused a call of this task's transform, and asks the processor to wait. Halves the limit
+     * of parallel transforms, unless the task began before the last halving. An overloaded system refuses all parallel
+     * calls together, and that must halve the limit only once.
      */
     void refused(Task task, long now) {
         if (task.startedAt > halvedAt) {

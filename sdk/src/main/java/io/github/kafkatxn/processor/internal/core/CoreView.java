@@ -59,7 +59,8 @@ public abstract class CoreView {
     }
 
     /**
-     * {@return whether any partition has results or a start offset that the lane still has to commit} Records that wait
+     * {@return whether the lane still has something to commit for any partition} That is either the result of a
+     * transform, or the offset at which the lane began to read because the group had no valid one. Records that wait
      * for their transform do not count.
      */
     public boolean mustCommit() {

@@ -14,9 +14,10 @@ import org.jspecify.annotations.Nullable;
  * again and again. Each of the two producers of a lane counts how often it is fenced. After too many times, the lane
  * stops without replacing that producer, so the other instance keeps the id.
  *
- * <p>Either producer alone can stop the lane. Usually both are fenced, and producer 0 reaches its limit first. But the
- * other instance may be busy finding out whether one of its commits has succeeded. It then uses only the transactional
- * id of that commit, and cannot finish while this instance keeps fencing that id.
+ * <p>The lane stops as soon as one of its producers reaches its limit. Usually both are fenced, and producer 0 reaches
+ * its limit first. But the other instance may be busy finding out whether one of its commits has succeeded. It then
+ * uses only the transactional id of that commit, and so fences only one producer of this lane. If that were not enough
+ * to stop this lane, it would keep fencing that id, and the other instance could never finish.
  */
 public final class DuplicateName {
     /**

@@ -34,9 +34,10 @@ final class FailureStages {
     }
 
     /**
-     * The failures in the deserializer of the value, which a tombstone never calls. A record stays at this stage until
-     * it has a result, even if a later attempt fails elsewhere. Otherwise each change of the stage would postpone the
-     * timed release, which ends a long wait for a success, and the record could wait forever.
+     * The failures in the deserializer of the value, which a tombstone never calls. Once a record has failed there, its
+     * later failures count here too until it has a result, even if they happen in the transform. The reason is the
+     * timer that lets a failed record become a dead letter after a long time without a success. Each time the record
+     * changed between this stage and {@link #transforms}, that timer would restart, so the record could wait forever.
      */
     final Stage values = new Stage();
 
@@ -60,8 +61,9 @@ final class FailureStages {
     }
 
     /**
-     * {@return the current series of failures at the sibling stage, or null} {@link #values} and {@link #transforms}
-     * are siblings: they share the limit for dead letters, and the timer that releases waiting records. So an outage
+     * {@return the current series of failures at the sibling stage; null if that stage has none, or for
+     * {@link #outputs}, which has no sibling} {@link #values} and {@link #transforms} are siblings. They share the
+     * limit for dead letters, and the timer that allows a few more after a long time without a success. So an outage
      * that breaks both the deserializer and the transform causes no more dead letters than an outage of one of them.
      */
     @Nullable
@@ -92,8 +94,9 @@ final class FailureStages {
     }
 
     /**
-     * {@return whether any record has ever passed this stage} For the stage {@link #outputs}, a successful transform is
-     * enough.
+     * {@return whether any record has ever passed this stage} For the stage {@link #outputs}, a successful transform
+     * counts instead. That stage notes commits only after a broker has rejected an output, so it does not know the
+     * earlier ones.
      */
     boolean hasSucceeded(Stage stage) {
         return (stage == values ? values : transforms).suspects.hasSucceeded();
