@@ -10,12 +10,14 @@ import org.jspecify.annotations.Nullable;
  * @param failedAttempts the number of failed attempts that count towards {@code maxAttempts}
  * @param wasInterrupted whether an interrupt from outside the lane has ended an attempt. The first such attempt is not
  *     a failure
- * @param rejection a failure that the worker reports instead of calling the transform, because a topic has rejected an
- *     output of the last attempt
- * @param unstored a dead letter, or a record for a retry topic, that the worker must store in the database instead of
- *     calling the transform
- * @param tooLarge the result of the last move to a retry topic, if the record was too large for that topic
- * @param unwanted whether an operator has asked for its dead letter. The worker then does not call the transform
+ * @param rejection null unless a topic has rejected an output of the last attempt. The worker then reports this failure
+ *     instead of calling the transform
+ * @param unstored null unless a record of a database transform has got a dead letter, or a record for a retry topic.
+ *     The database stores each result before a producer sends it, so the worker must store this one instead of calling
+ *     the transform
+ * @param tooLarge null unless the record was too large for a retry topic. It is then the result of the last such move
+ * @param unwanted whether an operator has asked to turn the record into a dead letter. The worker then does not call
+ *     the transform
  */
 public record History(
         int failedAttempts,

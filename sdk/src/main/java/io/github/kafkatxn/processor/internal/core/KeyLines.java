@@ -93,7 +93,10 @@ final class KeyLines {
         join(record);
     }
 
-    /** Like {@link #hold}, after a failed attempt. */
+    /**
+     * An attempt of this record has failed. Makes the later records of its key wait until it is transformed, and counts
+     * them in {@link #behindFailures}.
+     */
     void failed(BufferedRecord record) {
         Line line = join(record);
         if (line != null && !line.fails) {

@@ -15,7 +15,8 @@ final class LowTrafficDelays {
     private static final long BYTES = 64L << 10;
 
     /**
-     * The longest delay of a poll or a send. So if a commit is slow, a sudden burst of records waits at most this long.
+     * The longest delay of a poll or a send. Some delays last until a commit begins or ends. This limit keeps a sudden
+     * burst of records from waiting for a slow commit.
      */
     private static final long LONGEST_REST = Duration.ofMillis(50).toNanos();
 
@@ -44,25 +45,27 @@ final class LowTrafficDelays {
     /**
      * {@return until when a transaction keeps its outputs unsent while the previous one commits} One request can then
      * take them all. There is no such delay if the transaction sends its offsets while outputs are in flight, as it
-     * does with distant brokers. Otherwise the delayed outputs and the offsets would add partitions to the transaction
-     * at the same time, and the coordinator would make one request retry.
+     * does with distant brokers. In such a transaction, delayed outputs would be sent together with the offsets. Both
+     * would add partitions to the transaction at the same time, and the coordinator would make one request retry.
      */
     long holdsOutputsUntil(TransactionContents transaction) {
         return !transaction.sendsOffsetsEarly && applies() ? transaction.begunAt + LONGEST_REST : Times.AT_ONCE;
     }
 
     /**
-     * {@return when a producer with an open transaction next looks for outputs} With low traffic, it looks less often.
-     * The transaction may end before this time.
+     * {@return when a producer with an open transaction should next check for new outputs, after it has found none}
+     * With low traffic, it waits {@link #LONGEST_REST}, so that one request can take several outputs. If the
+     * transaction is due to end before then, the caller shortens the wait.
      */
     long sendAt(long now) {
         return applies() ? now + LONGEST_REST : Times.AT_ONCE;
     }
 
     /**
-     * The current transaction takes no more records, so there is no hurry to fetch new ones. The next poll waits for
-     * {@link #commitBegins}, but at most {@link #LONGEST_REST}. If the workers are busy, however, the lane polls at
-     * once, so that the transforms of new records do not start late.
+     * The current transaction takes no more records. The next transaction cannot end before the commit of this one, so
+     * it is enough to poll during that commit. With low traffic, the next poll therefore waits for
+     * {@link #commitBegins}, but at most {@link #LONGEST_REST}. It does not wait if the workers are busy: the
+     * transforms may then be slow, and need that time for the new records.
      */
     void filled(long now) {
         pollAt = scheduler.isIdle() ? now + LONGEST_REST : Times.AT_ONCE;

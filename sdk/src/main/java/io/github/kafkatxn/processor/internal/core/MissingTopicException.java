@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 public final class MissingTopicException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** A topic may be created a little later than the processor is started. */
+    /**
+     * How long the processor waits at most for a missing topic. It does not stop at once, because the topic may be
+     * created a little after the processor has started.
+     */
     private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
 
     final String topic;

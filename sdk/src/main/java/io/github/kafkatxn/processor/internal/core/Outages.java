@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Knows the records that wait for an unavailable system, and stops the processor if one waits longer than
- * {@code giveUpAfter}. If such a record fails with an ordinary exception in between, its clock keeps running. An
- * unavailable system also causes exceptions that the processor does not recognise as an outage.
+ * {@code giveUpAfter}. If a later attempt of such a record fails with an ordinary exception, its waiting time does not
+ * restart. The outage may well continue, because an unavailable system also causes exceptions that the processor does
+ * not recognise as an outage.
  */
 final class Outages {
     private static final long FIRST_RETRY = Duration.ofMillis(50).toNanos();
@@ -41,8 +42,9 @@ final class Outages {
     private final Map<BufferedRecord, Wait> waits = new HashMap<>();
 
     /**
-     * Remembers when a retried record last became a dead letter because both its input topic and its output topic were
-     * deleted. The key is that pair of topics. Further records with the same pair do not wait for the output topic.
+     * A record from a retry topic or the replay topic becomes a dead letter if its original input topic and its output
+     * topic are both deleted. This maps each such pair of topics to the time of its last dead letter. Further records
+     * with the same pair become dead letters at once, and do not wait for the output topic to be created again.
      */
     private final Map<List<String>, Long> deletedPairs = new HashMap<>();
 
@@ -53,7 +55,11 @@ final class Outages {
         this.random = random;
     }
 
-    /** Begins or continues the wait of a record. Returns why the processor must stop, or null. */
+    /**
+     * Notes that a record has failed because of an outage, or a suspected one. Its first such failure starts the clock
+     * for {@code giveUpAfter}. Returns why the processor must stop if the record has waited too long, or null if it may
+     * keep waiting.
+     */
     @Nullable
     StopReason failed(BufferedRecord record, Throwable cause, Set<String> existingTopics, long now) {
         Wait wait = waits.computeIfAbsent(record, absent -> new Wait(now));
@@ -123,7 +129,7 @@ final class Outages {
         return Duration.ofNanos(random.nextLong(longest / 2, longest));
     }
 
-    /** Ends the wait of a record. Returns whether it had one. */
+    /** Notes that a record no longer waits for the end of an outage. Returns whether it was waiting for that. */
     boolean end(BufferedRecord record) {
         return record.hasFailed() && waits.remove(record) != null;
     }

@@ -69,7 +69,8 @@ final class OutputInquiry {
     /**
      * Creates the inquiry, whose first step is {@link CommitStep.Examine}.
      *
-     * @param slow null unless the transaction was too slow
+     * @param slow how the transaction was too slow, which decides whether the next ones get longer timeouts; null if it
+     *     was not too slow
      * @param cause why the transaction has failed
      */
     OutputInquiry(ProducerView core, TransactionContents transaction, Pace.@Nullable Symptom slow, Throwable cause) {
@@ -129,17 +130,19 @@ final class OutputInquiry {
         if (refused.isEmpty()) {
             return slowDown(now);
         }
-        // Also check the records that are not sent yet. Otherwise each one with an invalid output would abort another
-        // transaction. Leave out failed records, and records whose outputs a database has stored. Rejecting those can
-        // stop the processor, so only a broker may do it.
+        // Check the outputs against the settings of the topics that have refused some. Include the records that are not
+        // sent yet, or each one with an invalid output would abort a further transaction. Leave out dead letters,
+        // records for a retry topic, and outputs that a database has stored. An invalid output of these kinds can stop
+        // the processor, so the lane acts only on a broker's refusal of it, and not on its own check.
         List<BufferedRecord> candidates = uncommitted();
         candidates.removeIf(record -> record.result.hasFailed() || record.queue.rules.usesDatabase());
         return move(Stage.CHECKING_LIMITS, new CheckLimits(refusingTopics, candidates));
     }
 
     /**
-     * Finds the records with an output for a partition that the topic no longer has. They fail as in an outage, and use
-     * up no attempt, because the next attempt can choose another partition.
+     * Finds the records with an output for a partition that the topic no longer has. Each gets an
+     * {@link OutageException}, so the lane transforms it again later, and the failure does not count towards
+     * {@code maxAttempts}. The record is not bad: its next attempt can choose another partition.
      */
     private void findRemovedPartitions(String topic, int count, Map<BufferedRecord, Throwable> found) {
         for (BufferedRecord record : uncommitted()) {
@@ -166,7 +169,8 @@ final class OutputInquiry {
             return blame(violations);
         }
         // If all refused outputs belong to one record, that record is the cause. But if the transaction was also too
-        // slow, blame the record only if the producer has sent and flushed it alone.
+        // slow, other outputs may have got no answer, and the bad one may be among them. In that case, blame the record
+        // only if the producer has sent and flushed it alone.
         if (refused.size() == 1 && (slow == null || refused.containsKey(sentAlone))) {
             FailedOutput output = refused.values().iterator().next();
             return blame(Map.of(output.input(), output.cause()));
@@ -178,9 +182,12 @@ final class OutputInquiry {
 
     /**
      * Handles a failure in which no output was refused. If the transaction was too slow, the next one gets fewer
-     * records, and perhaps more time. That cannot help if a single record was only partly delivered, and the timeouts
-     * cannot grow. If a batch transform has produced those outputs, its records then run again one by one. Otherwise
-     * the lane logs that the record has too many outputs.
+     * records, and perhaps more time.
+     *
+     * <p>Fewer records cannot help if the producer has sent and flushed one record alone, and only some of its outputs
+     * have arrived in time. If the next transaction gets no more time either, there are two cases. If the record holds
+     * the outputs of a whole batch, the lane transforms the records of that batch again, one by one. Otherwise the lane
+     * logs that the record has too many outputs.
      */
     private @Nullable CommitStep slowDown(long now) {
         if (slow == null || core.slowDown(transaction, slow, now) || sentAlone == null || !partlyDelivered) {
@@ -194,7 +201,7 @@ final class OutputInquiry {
         return move(Stage.REPORTING, new ReportOutputs(findings));
     }
 
-    // Handling those records: discard their outputs, or stop the processor
+    // Handling the records that have made the transaction fail: discard their outputs, or stop the processor
 
     private @Nullable CommitStep blame(Map<BufferedRecord, Throwable> found) {
         rejected = true;
@@ -202,9 +209,10 @@ final class OutputInquiry {
     }
 
     /**
-     * Discards the outputs of these records. For some records the outputs cannot be replaced, for example because a
-     * database has committed their changes. The processor then begins its stop before it discards anything, so that no
-     * worker takes such a record again.
+     * Discards the outputs of these records, so that the workers can handle the records again. Some records cannot get
+     * other outputs: a database has already committed their changes, or their dead letter or retry is refused and has
+     * no alternative. For such a record, the processor must stop. It begins that stop before it discards anything, so
+     * that no worker takes the record again.
      */
     private @Nullable CommitStep reject(Map<BufferedRecord, Throwable> found) {
         culprits = found;

@@ -5,8 +5,8 @@ import java.time.Duration;
 /**
  * Decides how many records a transaction may take, and how long its timeouts are. After a failure with a
  * {@link Symptom}, transactions become small, and may get more time. Quick commits undo that. In a share group,
- * transactions also grow after a refused one, if the brokers have acknowledged its outputs quickly. Both producers of a
- * lane have the same pace.
+ * transactions can also grow without a commit: if the brokers have acknowledged the outputs quickly, and only the input
+ * records could not be committed. Both producers of a lane have the same pace.
  */
 public final class Pace {
     static final int RECORDS_AT_ONCE = 1_000;
@@ -55,8 +55,9 @@ public final class Pace {
 
     /**
      * How many commits since the last failure had a quick flush. At {@link #COMMITS_ONE_BY_ONE}, the producers stop
-     * flushing after each record. At {@link #COMMITS_WITH_MORE_TIME}, the timeouts return to normal. A slow transaction
-     * sets a higher count back to the first of these values.
+     * flushing after each record. At {@link #COMMITS_WITH_MORE_TIME}, the timeouts return to normal. If a committed
+     * transaction has needed at least half of the normal transaction timeout, the count drops to at most
+     * {@link #COMMITS_ONE_BY_ONE}, so that the longer timeouts stay.
      */
     private long quickCommits = COMMITS_ONE_BY_ONE;
 
@@ -115,9 +116,10 @@ public final class Pace {
     }
 
     /**
-     * The brokers have acknowledged the outputs of a transaction, but its share-group records could not be committed.
-     * If the last flush was quick, the next transaction may be larger. The timeouts do not shrink, because only a
-     * commit shows that shorter ones are enough.
+     * The brokers have acknowledged the outputs of a transaction, but its share-group records could not be committed,
+     * for example because their locks have expired. If the last flush was quick, the next transaction may be larger. If
+     * it stayed small, a member with thousands of such records would discover them only a few at a time. The timeouts
+     * do not shrink, because only a commit shows that shorter ones are enough.
      */
     void inputRefused(TransactionContents transaction) {
         if (hasFlushedQuickly(transaction)) {

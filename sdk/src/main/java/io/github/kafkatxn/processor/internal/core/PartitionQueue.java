@@ -33,16 +33,25 @@ public final class PartitionQueue {
     Ownership ownership = Ownership.OWNED;
     long outputBytes;
 
-    /** The offset of this partition in the open transaction of each producer, or -1. */
+    /**
+     * For each of the two producers, the offset that its open transaction will commit for this partition. It is -1 if
+     * the producer has no open transaction, or the transaction has no offset for this partition so far.
+     */
     final long[] offsetsInCommit = {-1, -1};
 
     /**
-     * The records with a lower {@code number} were in a transaction that timed out after the producer had split record
-     * batches. One of them probably has an output that is too large for its topic.
+     * Identifies the records that were in a transaction that timed out after the producer had split record batches:
+     * their {@link BufferedRecord#number} is below this value. One of them probably has an output that is too large for
+     * its topic. So when a producer sends them again, it flushes large and tiny outputs separately, which lets the
+     * broker refuse the large one.
      */
     long suspectsBefore;
 
-    /** The position of the consumer while no poll has returned anything for this partition, or -1. */
+    /**
+     * The position of the consumer while no poll has returned anything for this partition. The lane needs it to report
+     * the lag of such a partition. In a share group, it is the offset of the queue's only record. It is -1 until the
+     * polling thread has reported it.
+     */
     long idlePosition = -1;
 
     /** When the oldest uncommitted record became the oldest: at its poll, or at the commit of the record before it. */
@@ -51,9 +60,10 @@ public final class PartitionQueue {
     String failureOfOldest = "";
 
     /**
-     * Whether new transactions must leave the records of this queue alone. In a share group with a ledger, that is
-     * because an earlier transaction has claimed the record, and might have committed. In a consumer group, it is
-     * because the brokers deny access to the topic, and would refuse its offsets.
+     * Whether new transactions must not take the records of this queue. In a share group with a ledger topic, an
+     * earlier transaction has the outputs of the record, and may write its offset to the ledger. That transaction might
+     * commit even if it reports a failure, so sending the outputs again could duplicate them. In a consumer group, the
+     * brokers deny access to the topic, and would refuse its offsets.
      */
     boolean withheld;
 
@@ -72,16 +82,18 @@ public final class PartitionQueue {
     private long end;
 
     /**
-     * The offset at which the lane began to read, if the group had no valid one. Null again once an offset is
-     * committed.
+     * The offset at which the lane began to read because the group had no valid one. The lane must commit an offset
+     * even if no record arrives. Null if the group had a valid offset, or the lane has committed one since.
      */
     private @Nullable OffsetAndMetadata start;
 
     private long committed = -1;
 
     /**
-     * The highest offset that the group may have had before the last reset of the position, or -1. If the group reports
-     * an offset up to this one, that does not prove that a new transaction has committed it.
+     * The highest position that the consumer had before a reset because it was out of range; -1 if there was no such
+     * reset. The group may have had any offset up to this one. After a failed commit, the lane compares the group's
+     * offset with that of the transaction. For an offset up to this one, equal numbers do not prove that the
+     * transaction was committed.
      */
     long highestBeforeReset = -1;
 
@@ -227,8 +239,8 @@ public final class PartitionQueue {
         if (first == null) {
             return position != null && (start != null || position.offset() != committed) ? position : start;
         }
-        // After an offset reset has moved `start` forward, earlier records may still wait for their transform. The
-        // offset must not pass them, or a restart would skip them.
+        // An offset reset may have moved the consumer forward to `start`, while records from before the reset still
+        // wait in this queue. Commit at most the offset of the oldest one, or a restart would skip them.
         return start == null || first != unsent
                 ? null
                 : new OffsetAndMetadata(Math.min(start.offset(), first.input.offset()));
@@ -243,8 +255,9 @@ public final class PartitionQueue {
     }
 
     /**
-     * {@return whether the lane should commit before it gives up the partition} Otherwise finished transforms would be
-     * repeated, or the group would have no start offset.
+     * {@return whether the lane should commit before it gives up the partition} Without that commit, the next owner
+     * would repeat finished transforms. Or, if the group has no valid offset yet, the next owner would choose anew
+     * where to begin, and could skip records.
      */
     boolean mustCommit() {
         if (state.denial != null) {
@@ -254,17 +267,20 @@ public final class PartitionQueue {
     }
 
     /**
-     * {@return whether the next commit must not wait for its interval} A rebalance waits for the commit of a revoked
-     * partition, and a database transform waits until the group has a start offset.
+     * {@return whether the next commit must not wait for its interval} There are two cases. The partition is being
+     * revoked, and the rebalance waits for its commit. Or the group has no valid offset yet, and a database transform
+     * waits for one: without it, a restart could skip a record that the database has already applied.
      */
     boolean isUrgent() {
         return (ownership == Ownership.LEAVING || (start != null && rules.usesDatabase())) && mustCommit();
     }
 
     /**
-     * Notes that a transaction has committed this offset. {@code repeated} means that it has only committed an old
-     * offset again, to keep it from expiring. An offset reset may have happened during such a commit, so the new
-     * {@link #start} still needs a commit of its own.
+     * Notes that a transaction has committed this offset.
+     *
+     * @param repeated whether the transaction has only committed an old offset again, to keep it from expiring. The
+     *     lane may have reset the consumer's position while that transaction was open. The group then still lacks the
+     *     new position, so the lane keeps it in {@link #start} for a later commit
      */
     void offsetCommitted(OffsetAndMetadata offset, boolean repeated) {
         committed = offset.offset();
@@ -299,7 +315,10 @@ public final class PartitionQueue {
         return record == first;
     }
 
-    /** {@return the memory that the task or the outputs of the oldest record use} */
+    /**
+     * {@return the bytes that the outputs of the oldest record use, or those of its batch} While a worker transforms
+     * the record, this is the memory that is reserved for that transform.
+     */
     long outputBytesOfOldest() {
         if (first == null) {
             return 0;

@@ -8,7 +8,8 @@ import io.github.kafkatxn.processor.TransformOrder;
  * @param order which records wait for each other
  * @param recordsAtOnce how many consecutive records a worker receives at most
  * @param usesDatabase whether a database stores each result before a producer sends it. The first transform then waits
- *     until the group has a committed offset, so the lane commits its start offset without delay
+ *     until the group has a committed offset, or a restart could skip a record that the database has applied. So if the
+ *     group has none, the lane commits the offset at which it begins to read, without delay
  * @param reservesMemory whether the partition has its own share of the memory for outputs. In a consumer group, outputs
  *     can wait behind an unfinished record. Without shares, one such partition could fill the memory, and block the
  *     others

@@ -10,6 +10,6 @@ public enum Phase {
     STOPPING,
     /** No further transaction may begin its commit. The commit threads end. */
     NO_COMMITS,
-    /** The lane has stopped. After the commit threads, the worker threads end too. */
+    /** The lane has stopped. The worker threads end now; the commit threads end from {@link #NO_COMMITS} on. */
     CLOSED
 }

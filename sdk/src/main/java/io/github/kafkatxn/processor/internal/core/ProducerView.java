@@ -11,8 +11,9 @@ import java.util.List;
  */
 public final class ProducerView extends CoreView {
     /**
-     * With this many buffered records, the lane has a backlog, and its producers wait for full record batches. The
-     * number is so high that neither a member of a share group nor moderate traffic during one commit reaches it.
+     * With this many buffered records, the lane has a backlog. Its producers then use a long {@code linger.ms}, to fill
+     * their record batches. With fewer records, that would only delay the outputs. So the number is above what moderate
+     * traffic brings during one commit. A member of a share group does not reach it either.
      */
     private static final int BACKLOG_RECORDS = 3_000;
 
@@ -123,7 +124,9 @@ public final class ProducerView extends CoreView {
 
     /**
      * The brokers have acknowledged all outputs, but the records of the share group cannot be committed, for example
-     * because their locks have expired. If the last flush was quick, the next transaction may still be larger.
+     * because their locks have expired. If the last flush was quick, the next transaction may take more records, as
+     * after a commit. A member can hold thousands of records whose locks have expired, and small transactions would
+     * discover them only a few at a time.
      */
     void inputRefused(TransactionContents transaction) {
         core.pace.inputRefused(transaction);
@@ -143,16 +146,18 @@ public final class ProducerView extends CoreView {
     }
 
     /**
-     * {@return whether the other producer is still ending the previous transaction} A producer whose own transaction
-     * has failed must wait for that before it gives its records back, so that they are sent again in order.
+     * {@return whether the lane's other producer is still ending the transaction before that of this producer} If the
+     * transaction of this producer has failed, it must wait until the earlier one has ended, and only then call
+     * {@link #notCommitted}. The earlier transaction may fail too, and the outputs of both must be sent again in order.
      */
     public boolean waitsForPrevious(int producer) {
         return core.commits() && core.turns.waitsForPrevious(producer);
     }
 
     /**
-     * {@return whether a producer that has sent its offsets early must wait, because the previous transaction has not
-     * ended} Transactions commit in order.
+     * {@return whether this producer must wait before its commit, because the lane's previous transaction has not
+     * ended} Transactions commit in order. Only a producer that has sent its offsets while its outputs were in flight
+     * has to wait here. A producer that sends its offsets after its outputs has already waited before its last flush.
      */
     boolean waitsToHandOver(int producer) {
         return core.commits() && core.turns.waitsToHandOver(producer);
@@ -176,17 +181,18 @@ public final class ProducerView extends CoreView {
     }
 
     /**
-     * Notes how long a commit has taken, which shows how distant the brokers are. With distant brokers, a producer
-     * saves a round trip by sending the offsets while outputs are still in flight. Only a producer that is able to do
-     * that calls this.
+     * Notes how long a commit has taken, which shows how distant the brokers are. If they are distant, later
+     * transactions save a round trip by sending their offsets while outputs are still in flight. A producer needs a
+     * separate connection for its offsets to do that, so a producer without one does not call this method.
      */
     void roundTrip(long nanos) {
         core.pace.roundTrip(nanos);
     }
 
     /**
-     * A commit has failed, so the lane may have to fetch the committed offsets to learn its outcome. The next
-     * transaction must have no pending offsets meanwhile, because they would block that fetch.
+     * The commit of this transaction has failed, so the lane may have to fetch the group's offsets to learn whether it
+     * was committed. Pending offsets of an open transaction would block that fetch. So the lane's next transaction must
+     * not send its offsets meanwhile, and must abort if it has already sent them.
      */
     void inDoubt(TransactionContents transaction) {
         core.turns.inDoubt(transaction.producer);
@@ -194,8 +200,9 @@ public final class ProducerView extends CoreView {
     }
 
     /**
-     * The brokers have acknowledged all outputs. Determines the offsets to commit, unless they were sent early, and
-     * lets the other producer send the next outputs.
+     * The brokers have acknowledged all outputs of this transaction. The lane has two producers, and they alternate:
+     * while this one commits, the other one may send the next outputs. Also determines the offsets to commit, unless
+     * the transaction has already sent them while its outputs were in flight.
      *
      * @return false if the transaction must be aborted
      */

@@ -18,21 +18,22 @@ final class QuotaEstimate {
     private static final int STEPS_IN_WINDOW = 4;
 
     /**
-     * While a broker throttles, a transaction sends only {@link #recentBytes} divided by this number. Transactions must
-     * be that small because throttle delays add up: each transaction above the quota counts until it leaves the
-     * broker's quota window.
+     * While a broker throttles, a transaction sends only {@link #recentBytes} divided by this number. A broker computes
+     * its delay from all bytes in its quota window. So a transaction above the quota also lengthens the delays of the
+     * following ones, until it leaves that window. Transactions must be this small to keep the total delay short.
      */
     private static final int THROTTLED_STEPS_IN_WINDOW = 32;
 
     /**
-     * A throttle delay of at most this length may come from a quota on request time, rather than a quota on bytes. The
-     * transactions then grow again, because smaller ones would only need more requests.
+     * The lane makes its transactions small when a broker begins to throttle. If the later throttle delays are at most
+     * this long, the quota may limit request time rather than bytes. The lane then lets the transactions grow, because
+     * small ones would only need more requests.
      */
     private static final Duration SHORT_THROTTLE = Duration.ofSeconds(1);
 
     /**
-     * Under a quota on request time, a transaction grows to at most this many bytes, which fill one produce request.
-     * The broker would delay each further request too.
+     * Under a quota on request time, a transaction grows to at most this many bytes, which fill one produce request. A
+     * larger transaction would need several requests, and the broker would delay each of them.
      */
     private static final long FULL_REQUEST = 1 << 20;
 

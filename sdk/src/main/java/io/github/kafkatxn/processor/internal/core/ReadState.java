@@ -56,13 +56,15 @@ final class ReadState {
     Hold atRecord;
 
     /**
-     * The offset of a record that has stopped the partition, and that an operator has asked to turn into a dead letter;
-     * or -1.
+     * The offset of a record that an operator has asked to turn into a dead letter, because it does not belong in its
+     * topic, and the partition cannot continue past it. It is -1 if there is no such request, or the lane has read the
+     * record again since the request.
      */
     long releasedOffset = -1;
 
     /**
-     * The record that an operator wants as a dead letter, once the lane has read it again from {@link #releasedOffset}.
+     * The record at {@link #releasedOffset}, which an operator has asked to turn into a dead letter. The operator's
+     * call finds the record here, and waits for its commit. Null until the lane has read the record again.
      */
     @Nullable
     BufferedRecord released;
@@ -99,7 +101,7 @@ final class ReadState {
         rewindTo = position;
     }
 
-    /** {@return null unless the stage is {@code REWINDING}} */
+    /** {@return the offset to which the consumer must seek back; null unless the stage is {@code REWINDING}} */
     @Nullable
     OffsetAndMetadata rewindTo() {
         return rewindTo;
@@ -119,7 +121,12 @@ final class ReadState {
         return denial != null ? denial : pause != null ? pause : atRecord;
     }
 
-    /** {@return whether the offset of the group belongs to the current log, and the brokers would accept it} */
+    /**
+     * {@return whether the group's committed offset is valid for this partition, and the brokers would accept a commit
+     * of it} This is false while the lane searches for a new offset to read from, and while the brokers deny access to
+     * the topic. It is also false while the topic id is unknown or unconfirmed, because the offset could belong to a
+     * deleted topic of the same name.
+     */
     boolean hasValidOffset() {
         return (stage == Stage.READING || stage == Stage.REWINDING) && !idInDoubt && denial == null;
     }

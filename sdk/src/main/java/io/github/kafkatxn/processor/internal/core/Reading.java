@@ -57,7 +57,10 @@ public final class Reading {
         return topicsWhere(state -> state.is(Stage.AWAITING_ID) || state.idInDoubt);
     }
 
-    /** The lane has asked for the ids of some topics. It asks again for those without an answer. */
+    /**
+     * Notes for which topics the brokers have answered a request for the topic ids. The id of each other topic in
+     * {@code asked} stays unconfirmed, so the lane asks for it again later.
+     */
     public void described(Set<String> asked, Set<String> answered) {
         ofTopics(asked).forEach(queue -> queue.state.idInDoubt = !answered.contains(queue.partition.topic()));
         core.changes++;
@@ -107,8 +110,9 @@ public final class Reading {
 
     /**
      * An operator asks to make a dead letter of the record at this offset. Returns whether the partition has stopped
-     * there, at a record that does not belong in its topic, such as the group's own retry. If so, the lane reads the
-     * record again, and writes its dead letter.
+     * there, at a record that does not belong in its topic. An example is a record that this group has written for a
+     * retry topic, but that is in an input topic. If the result is true, the lane reads the record again, and writes
+     * its dead letter.
      */
     boolean releaseAsDeadLetter(PartitionQueue queue, long offset) {
         ReadState state = queue.state;
@@ -127,9 +131,10 @@ public final class Reading {
     }
 
     /**
-     * Marks this record to become a dead letter, if it had stopped its partition and an operator has asked for that.
-     * Only the first record of a poll needs the check, because the consumer seeks back to the record that has stopped
-     * the partition.
+     * Checks whether an operator has asked to turn this record into a dead letter, because the partition could not
+     * continue past it (see {@link #releaseAsDeadLetter}). If so, the worker will write the dead letter instead of
+     * calling the transform. Only the first record of a poll needs the check, because the consumer has been set back to
+     * the offset of the record in question.
      */
     void polled(BufferedRecord first) {
         ReadState state = first.queue.state;

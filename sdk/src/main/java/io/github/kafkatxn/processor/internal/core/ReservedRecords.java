@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds back a few records that have not run yet, so that the {@link DeadLetterGuard} can later see a success. The
- * guard allows only a limited number of dead letters in a row, and then waits until a record succeeds. But the records
- * of a failing key wait for each other, while those of other keys run ahead. At the end of a backlog, only bad records
- * would be left, and none could succeed.
+ * guard allows only a limited number of dead letters in a row, because an outage could be their cause, and then waits
+ * until a record succeeds. But the records of a failing key wait for each other, while those of other keys run ahead.
+ * At the end of a backlog, only bad records would be left, and none could succeed.
  *
- * <p>So the last records of a partition wait until the guard needs a success. This delays no commit, because their
- * outputs would wait for the earlier records of the failing key anyway.
+ * <p>So the last records of a partition wait until the guard needs a success. This delays no commit: a partition
+ * commits in order, so their outputs could not be committed before the earlier records of the failing key.
  */
 final class ReservedRecords {
     private final List<PartitionQueue> partitions;
@@ -27,8 +27,9 @@ final class ReservedRecords {
     }
 
     /**
-     * {@return whether this record, which has not run yet, is held back, so that its success can later rule out an
-     * outage} The later records of its partition then wait too.
+     * {@return whether this record, which has not run yet, must wait although a worker is free} The later records of
+     * its partition then wait too. The lane saves it for the time when many records have failed in a row. If it
+     * succeeds then, that shows that they are bad, and not victims of an outage, so they may become dead letters.
      */
     boolean keeps(BufferedRecord record) {
         long limit = guard.limit();
@@ -52,8 +53,8 @@ final class ReservedRecords {
 
     /**
      * Returns the partitions whose last records were held back, so that the scheduler tries them again. Call this when
-     * a transform has ended: the {@link DeadLetterGuard} may now need one of those records to succeed, to rule out an
-     * outage.
+     * a transform has ended. If that transform has failed, the {@link DeadLetterGuard} may now need a success as
+     * evidence that there is no outage, before it allows more dead letters. A record that was held back can provide it.
      */
     List<PartitionQueue> reconsider() {
         if (keeping.isEmpty()) {

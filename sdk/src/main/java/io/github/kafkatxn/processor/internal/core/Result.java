@@ -21,8 +21,9 @@ public record Result(List<ProducerRecord<byte[], byte[]>> outputs, int bytes, Fa
 
     /**
      * Replaces the last output, which was too large for its retry topic, by the outputs of {@code next}. Any outputs
-     * before it stay. There are such outputs only with a database: they belong to input records that the database has
-     * applied, and that compaction has since deleted from the input topic.
+     * before it stay, because they belong to other input records. That happens only with a database, which stores the
+     * outputs of each record that it applies. If compaction deletes such a record before its outputs are committed, the
+     * lane sends them with those of the next record.
      */
     Result endingWith(Result next) {
         if (outputs.size() <= 1) {
