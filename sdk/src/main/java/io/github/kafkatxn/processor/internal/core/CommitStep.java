@@ -83,13 +83,13 @@ public sealed interface CommitStep {
     }
 
     /**
-     * How a transaction has ended.
+     * Says whether the lane had to check the commit of a transaction, and what it has found.
      *
-     * @param outcome what the lane has found out about a commit that the coordinator did not confirm at once. Null if
-     *     there was nothing to find out: the first commit call has succeeded, the transaction has failed before that
-     *     call, or a broker has refused the commit in a share group
-     * @param wasInDoubt whether the last failure of the transaction has left open whether it was committed, as a commit
-     *     that times out does; false if nothing has failed, or a broker has refused the commit
+     * @param outcome the result of checking a commit that the coordinator did not confirm at once. Null if no check was
+     *     needed: the first commit call has succeeded, the transaction has failed before that call, or a broker has
+     *     refused the commit of a share group
+     * @param wasInDoubt true if the transaction might have been committed despite its last failure, as after a commit
+     *     that times out. False if nothing has failed, or if a broker has refused the commit
      */
     record Ending(@Nullable CommitOutcome outcome, boolean wasInDoubt) {}
 

@@ -40,10 +40,10 @@ public final class PartitionQueue {
     final long[] offsetsInCommit = {-1, -1};
 
     /**
-     * Identifies the records that were in a transaction that timed out after the producer had split record batches:
-     * their {@link BufferedRecord#number} is below this value. One of them probably has an output that is too large for
-     * its topic. So when a producer sends them again, it flushes large and tiny outputs separately, which lets the
-     * broker refuse the large one.
+     * The records whose {@link BufferedRecord#number} is below this value may have an output that is too large for its
+     * topic: their transaction has timed out after the producer had split record batches. If such an output shares a
+     * batch with a tiny one, Kafka's producer splits and sends that batch again and again, and reports no other error.
+     * So the next attempt flushes large and tiny outputs separately, and the broker can refuse the large one.
      */
     long suspectsBefore;
 
@@ -267,9 +267,10 @@ public final class PartitionQueue {
     }
 
     /**
-     * {@return whether the next commit must not wait for its interval} There are two cases. The partition is being
-     * revoked, and the rebalance waits for its commit. Or the group has no valid offset yet, and a database transform
-     * waits for one: without it, a restart could skip a record that the database has already applied.
+     * {@return whether to commit now, without waiting for the commit interval} That is so if the partition is being
+     * revoked, because the rebalance waits for the commit. It is also so if the group has no offset for the partition
+     * yet ({@code start} is set), and the transform changes a database: such a transform does not begin before that
+     * offset is committed.
      */
     boolean isUrgent() {
         return (ownership == Ownership.LEAVING || (start != null && rules.usesDatabase())) && mustCommit();
