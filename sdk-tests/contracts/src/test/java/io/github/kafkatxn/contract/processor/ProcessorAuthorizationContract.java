@@ -75,7 +75,9 @@ abstract class ProcessorAuthorizationContract extends ProcessorFixture {
 
         assertThat(reason.kind()).as(reason.message()).isEqualTo(Kind.CONFIGURATION);
         assertThat(reason.message()).contains(missing.name(topics)).doesNotContain("close the producer");
-        assertThat(reason.message().contains("PREFIXED")).isEqualTo(missing == Permission.WRITE_TRANSACTIONAL_ID);
+        // Without the slash, the ACL would also cover the ids of each group whose name begins with this one.
+        assertThat(reason.message().contains(topics.group() + "/ with the pattern type PREFIXED"))
+                .isEqualTo(missing == Permission.WRITE_TRANSACTIONAL_ID);
         grant(missing, topics);
         start(settings(topics, Protocol.CONSUMER).on(topics.input(), topics.copy()));
         assertExactlyOnce(topics);

@@ -82,7 +82,7 @@ final class ClusterChecks {
         } catch (AuthorizationException e) {
             run.findings.addError(Findings.missingAcl(
                     AclOperation.WRITE,
-                    "the transactional id " + run.needs.group().groupId() + " (pattern type PREFIXED)"));
+                    "the transactional id " + run.needs.group().groupId() + "/ (pattern type PREFIXED)"));
         } catch (InvalidTxnTimeoutException e) {
             run.findings.addError(
                     "transaction.timeout.ms=" + timeout.toMillis()
