@@ -120,8 +120,14 @@ class UnnoticedRecreationTest extends PromiseFixture {
         assertThat(probe().committedValues(topics.deadLetters())).isEmpty();
     }
 
+    /**
+     * A loop for lists has no dead letters. So it rightly stops if it learns of an invalid output before the offsets.
+     */
     static Stream<Arguments> outputErrors() {
-        return withEachKind(Errors.TRANSACTION_ABORTABLE, Errors.INVALID_RECORD, Errors.PRODUCER_FENCED);
+        return Stream.concat(
+                withEachKind(Errors.TRANSACTION_ABORTABLE, Errors.PRODUCER_FENCED),
+                Stream.of(ApplicationKind.PROCESSOR, ApplicationKind.RECORD_LOOP)
+                        .map(kind -> Arguments.of(kind, Errors.INVALID_RECORD)));
     }
 
     /** Recreates the topic and fills each partition, while the brokers hold these requests. */
