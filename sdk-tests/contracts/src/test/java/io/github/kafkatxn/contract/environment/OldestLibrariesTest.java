@@ -48,7 +48,9 @@ class OldestLibrariesTest {
                 .toList();
         try (ClientLoader oldest = ClientLoader.with(jars)) {
             for (String test : List.of(
-                    "contract.processor.MetricsTest", "tracing.ObservationHookTest", "tracing.OpenTelemetryHookTest")) {
+                    "contract.processor.MetricsTest",
+                    "contract.tracing.ObservationHookTest",
+                    "contract.tracing.OpenTelemetryHookTest")) {
                 assertThat((List<?>) oldest.call(InLoader.class, "failuresOf", "io.github.kafkatxn." + test))
                         .isEmpty();
             }
