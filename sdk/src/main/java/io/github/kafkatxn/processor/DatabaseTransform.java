@@ -11,7 +11,7 @@ import org.apache.kafka.common.config.ConfigException;
 
 /**
  * A transform that changes a database exactly once for each record. Applications use {@code JdbcTransform} of the
- * module {@code kafka-txn-jdbc}. Implement this interface only to support another kind of database.
+ * module {@code kafka-txn-jdbc}. They do not implement this interface, which can change in each version.
  *
  * <p>One database transaction contains the changes of some consecutive records, their outputs, and the position after
  * them. If Kafka delivers one of these records again, the processor sends the stored outputs and does not call the
@@ -34,17 +34,15 @@ public interface DatabaseTransform<K, V> {
 
     /**
      * {@return the groups that have applied records of a topic to this database} The processor uses them to detect a
-     * {@linkplain ProcessorBuilder#formerGroups renamed group}. The default is empty, which disables that check.
+     * {@linkplain ProcessorBuilder#formerGroups renamed group}.
      *
      * @param topic the name of an input topic
      */
-    default Set<String> groupsWithPositions(String topic) {
-        return Set.of();
-    }
+    Set<String> groupsWithPositions(String topic);
 
     /**
      * Finds the other ids under which a group has applied records of a topic. The processor uses them to detect a move
-     * to a mirrored cluster. The default is empty, which disables that check.
+     * to a mirrored cluster.
      *
      * @param group the consumer group
      * @param topic the name of a topic that the group reads
@@ -53,41 +51,32 @@ public interface DatabaseTransform<K, V> {
      *     the group has ever applied a record under the current id, also after {@link #resetCommand}, or if an operator
      *     has run {@link #acceptMoveCommand}
      */
-    default Map<String, Long> formerTopicIds(String group, String topic, Uuid id) {
-        return Map.of();
-    }
+    Map<String, Long> formerTopicIds(String group, String topic, Uuid id);
 
     /**
      * {@return a command after which {@link #formerTopicIds} is empty} It must delete nothing. An error message shows
-     * it to the operator. Override both methods, or neither.
+     * it to the operator.
      *
      * @param group the consumer group
      * @param topic the name of a topic that the group reads
      * @param id the current id of the topic
      */
-    default String acceptMoveCommand(String group, String topic, Uuid id) {
-        throw new UnsupportedOperationException(getClass().getName() + " must override acceptMoveCommand");
-    }
+    String acceptMoveCommand(String group, String topic, Uuid id);
 
     /**
      * Finds the topic ids that an {@link #acceptMoveCommand} has replaced. A processor stops if its cluster has one of
-     * them, because it would apply the backlog of the old cluster again. The default is empty, which disables that
-     * check.
+     * them, because it would apply the backlog of the old cluster again.
      *
      * @param group the consumer group
      * @return each such id, with a command that lets the group use it again
      */
-    default Map<String, String> leftTopicIds(String group) {
-        return Map.of();
-    }
+    Map<String, String> leftTopicIds(String group);
 
     /**
      * {@return a value that is equal for transforms with the same tables of positions and outputs} Only such transforms
-     * can share a {@linkplain ProcessorBuilder#retryTopic retry topic}. The default is this transform.
+     * can share a {@linkplain ProcessorBuilder#retryTopic retry topic}.
      */
-    default Object storage() {
-        return this;
-    }
+    Object storage();
 
     /**
      * Begins a database transaction, and locks the position of a partition until the transaction ends.
@@ -99,16 +88,14 @@ public interface DatabaseTransform<K, V> {
     DatabaseTransaction<K, V> begin(String group, TopicIdPartition partition);
 
     /**
-     * Begins the transaction of one record that needs a stricter isolation level. The default ignores the level.
+     * Begins the transaction of one record that needs a stricter isolation level.
      *
      * @param group the consumer group
      * @param partition the input partition
      * @param isolation a result of {@link DatabaseTransaction#neededIsolation}
      * @return the transaction, which the caller closes
      */
-    default DatabaseTransaction<K, V> begin(String group, TopicIdPartition partition, int isolation) {
-        return begin(group, partition);
-    }
+    DatabaseTransaction<K, V> begin(String group, TopicIdPartition partition, int isolation);
 
     /**
      * Deletes stored outputs that are committed in Kafka. After any exception of this method, the processor continues,
@@ -151,13 +138,11 @@ public interface DatabaseTransform<K, V> {
         boolean isFull();
 
         /**
-         * {@return the isolation level for lack of which {@code transform} or {@code commit} has failed; empty by
-         * default} A higher number is stricter. The processor asks after {@link #close}, and repeats the last record
-         * alone with this level. The failure does not count as an attempt.
+         * {@return the isolation level for lack of which {@code transform} or {@code commit} has failed, if any} A
+         * higher number is stricter. The processor asks after {@link #close}, and repeats the last record alone with
+         * this level. The failure does not count as an attempt.
          */
-        default OptionalInt neededIsolation() {
-            return OptionalInt.empty();
-        }
+        OptionalInt neededIsolation();
 
         /**
          * Stores the outputs and the position, and commits.

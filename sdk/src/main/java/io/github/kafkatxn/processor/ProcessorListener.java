@@ -1,8 +1,5 @@
 package io.github.kafkatxn.processor;
 
-import io.github.kafkatxn.result.ErrorClassifier;
-import io.github.kafkatxn.result.ErrorClassifier.Condition;
-import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.Map;
@@ -32,15 +29,7 @@ public interface ProcessorListener {
         /**
          * A new producer ended the transaction, and the committed offsets or the ledger show that it was not committed.
          */
-        NOT_COMMITTED;
-
-        /**
-         * Another name for {@link #COMMITTED_ON_RETRY}.
-         *
-         * @deprecated Use that constant.
-         */
-        @Deprecated
-        public static final Settlement REPEATED = COMMITTED_ON_RETRY;
+        NOT_COMMITTED
     }
 
     /**
@@ -105,9 +94,7 @@ public interface ProcessorListener {
      * @param cause the exception of the last attempt. If this processor has made no attempt, for example at
      *     {@code maxDeliveries}, an exception that names the reason
      */
-    default void onDeadLetter(int lane, TopicPartition partition, long offset, Throwable cause) {
-        onDeadLetter(lane, partition, offset, ErrorClassifier.classify(Operation.TRANSFORM, cause, Condition.USABLE));
-    }
+    default void onDeadLetter(int lane, TopicPartition partition, long offset, Throwable cause) {}
 
     /**
      * A record has moved to a {@linkplain ProcessorBuilder#retryTopic retry topic}, and that move is committed.
@@ -140,18 +127,6 @@ public interface ProcessorListener {
      * @param partitions how many such partitions the lane has now
      */
     default void onHeldPartitions(int lane, WaitReason reason, int partitions) {}
-
-    /**
-     * The default of {@link #onDeadLetter(int, TopicPartition, long, Throwable)} calls this method.
-     *
-     * @param lane number of the lane
-     * @param partition the partition of the input record
-     * @param offset its offset
-     * @param error the reason
-     * @deprecated Override that method.
-     */
-    @Deprecated
-    default void onDeadLetter(int lane, TopicPartition partition, long offset, TxnError error) {}
 
     /**
      * A transform has failed and will be called again for the same record. Not called for an outage, or for a batch of
@@ -220,9 +195,7 @@ public interface ProcessorListener {
      * @param error the reason
      * @param records how many input records it had
      */
-    default void onTransactionRetry(int lane, TxnError error, int records) {
-        onRewind(lane, error, Map.of());
-    }
+    default void onTransactionRetry(int lane, TxnError error, int records) {}
 
     /**
      * After a failure or a lost connection, a lane has replaced a producer by a new one with the same transactional id.
@@ -231,9 +204,7 @@ public interface ProcessorListener {
      * @param transactionalId the id
      * @param error the reason for the replacement
      */
-    default void onProducerRecreated(int lane, String transactionalId, TxnError error) {
-        onProducerRebuilt(lane, transactionalId, error);
-    }
+    default void onProducerRecreated(int lane, String transactionalId, TxnError error) {}
 
     /**
      * A lane has found out whether a transaction in doubt was committed.
@@ -285,26 +256,4 @@ public interface ProcessorListener {
      * @param records how many input records
      */
     default void onRedeliveriesDropped(int lane, int records) {}
-
-    /**
-     * The default of {@link #onTransactionRetry} calls this method.
-     *
-     * @param lane number of the lane
-     * @param error the reason
-     * @param positions empty, because the lane sends the outputs again from memory
-     * @deprecated Override that method.
-     */
-    @Deprecated
-    default void onRewind(int lane, TxnError error, Map<TopicPartition, Long> positions) {}
-
-    /**
-     * The default of {@link #onProducerRecreated} calls this method.
-     *
-     * @param lane number of the lane
-     * @param transactionalId the id
-     * @param error the reason
-     * @deprecated Override that method.
-     */
-    @Deprecated
-    default void onProducerRebuilt(int lane, String transactionalId, TxnError error) {}
 }

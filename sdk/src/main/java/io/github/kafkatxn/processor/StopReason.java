@@ -1,12 +1,5 @@
 package io.github.kafkatxn.processor;
 
-import io.github.kafkatxn.result.Action;
-import io.github.kafkatxn.result.ErrorCategory;
-import io.github.kafkatxn.result.ErrorClassifier;
-import io.github.kafkatxn.result.ErrorClassifier.Condition;
-import io.github.kafkatxn.result.Operation;
-import io.github.kafkatxn.result.TxnError;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -50,45 +43,12 @@ public record StopReason(Kind kind, String message, Optional<Throwable> cause) {
          * a thread. Kafka's clients may then neither work nor close. Log lines can be missing, file descriptors can
          * leak, and a stopped processor can keep its partitions until the JVM ends.
          */
-        UNEXPECTED;
-
-        /**
-         * Another name for {@link #DUPLICATE_INSTANCE_NAME}.
-         *
-         * @deprecated Use that constant.
-         */
-        @Deprecated
-        public static final Kind FENCED = DUPLICATE_INSTANCE_NAME;
-
-        /**
-         * Another name for {@link #DUPLICATE_GROUP_INSTANCE_ID}.
-         *
-         * @deprecated Use that constant.
-         */
-        @Deprecated
-        public static final Kind DUPLICATE_INSTANCE = DUPLICATE_GROUP_INSTANCE_ID;
+        UNEXPECTED
     }
 
     /** {@return whether the application, a signal or an interrupt has requested the stop} */
     public boolean isRequested() {
         return kind == Kind.REQUESTED;
-    }
-
-    /**
-     * {@return the cause and the message, as an error with the action {@code STOP}} Its operation is {@code TRANSFORM}
-     * for a poison record, and otherwise {@code INIT}. It does not say whether a commit is in doubt.
-     *
-     * @deprecated Use {@link #cause()} and {@link #message()}.
-     */
-    @Deprecated
-    public Optional<TxnError> error() {
-        boolean poison = kind == Kind.POISON_RECORD;
-        Operation operation = poison ? Operation.TRANSFORM : Operation.INIT;
-        return cause.map(thrown -> {
-            ErrorCategory category = ErrorClassifier.classify(operation, thrown, Condition.USABLE)
-                    .category();
-            return new TxnError(operation, category, Action.STOP, thrown, Map.of(), false, poison, message, "");
-        });
     }
 
     /** {@return the kind and the message} */

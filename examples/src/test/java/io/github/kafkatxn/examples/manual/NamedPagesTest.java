@@ -13,8 +13,6 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * A user who follows a message or a Javadoc to a page of the manual finds that page, and the heading that it quotes.
@@ -68,32 +66,6 @@ class NamedPagesTest {
         assertThat(all)
                 .as("the search finds pages and headings")
                 .contains(new Mention("reference/settings.md", "Slow brokers"));
-    }
-
-    /**
-     * The jars of the release 232cd4bd name these pages and headings, and stay in use. So keep each of them. If the
-     * content of such a page moves, leave links to its new place.
-     */
-    @ParameterizedTest
-    @CsvSource(textBlock = """
-            sdk/docs/command-line.md,           ''
-            sdk/docs/failed-records.md,         ''
-            sdk/docs/failover.md,               Restore the database
-            sdk/docs/operations.md,             Reset offsets
-            sdk/docs/pool.md,                   ''
-            sdk/docs/serdes.md,                 ''
-            sdk/docs/share-groups.md,           ''
-            sdk/docs/spring-boot.md,            ''
-            sdk/docs/troubleshooting.md,        OPEN_TRANSACTION
-            sdk/docs/reference/failures.md,     ''
-            sdk/docs/reference/settings.md,     Slow brokers
-            sdk/docs/reference/spring-boot.md,  ''
-            sdk/docs/reference/topics.md,       ''
-            sdk/docs/reference/upgrade.md,      ''
-            sdk-tests/docs/compatibility.md,    ''
-            """)
-    void eachPageAndHeadingThatAReleasedJarNamesExists(String page, String place) {
-        assertThat(new Mention(page, place)).matches(Mention::exists, "exists");
     }
 
     @Test

@@ -208,17 +208,6 @@ public final class ApacheKafkaSettings {
             return brokerProperty("broker.session.timeout.ms", "120000");
         }
 
-        /**
-         * The same as {@link #longBrokerSessionTimeout}.
-         *
-         * @deprecated Use that method.
-         */
-        @Deprecated
-        @SuppressWarnings("InlineMeSuggester")
-        public Builder fencedLate() {
-            return longBrokerSessionTimeout();
-        }
-
         /** Adds an option to the JVMs of the nodes, for example {@code -Xss2m}. */
         public Builder jvmOption(String option) {
             jvmOptions.add(SettingChecks.matching("jvmOption", option, JVM_OPTION));

@@ -8,8 +8,7 @@ import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Responses that a {@link Relay} holds back. Thread-safe. */
-@SuppressWarnings("deprecation")
-public final class HeldResponses implements HeldAnswers {
+public final class HeldResponses implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final ApiKeys api;
@@ -29,7 +28,6 @@ public final class HeldResponses implements HeldAnswers {
      *
      * @throws AssertionError if there is none within 60 seconds
      */
-    @Override
     public void await() {
         try {
             if (!firstHeld.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {

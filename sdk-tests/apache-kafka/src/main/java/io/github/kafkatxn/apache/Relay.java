@@ -44,17 +44,6 @@ public final class Relay {
     }
 
     /**
-     * The same as {@link #holdResponses}.
-     *
-     * @deprecated Use that method.
-     */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public HeldAnswers holdAnswers(ApiKeys api, String clientId) {
-        return holdResponses(api, clientId);
-    }
-
-    /**
      * Delays each request and each response by half of this time, on the connections that clients open from now on. The
      * delay does not limit the bandwidth.
      *

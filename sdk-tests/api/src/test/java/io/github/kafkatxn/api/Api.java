@@ -33,18 +33,34 @@ final class Api {
         add(subject, DUTY + duty);
     }
 
-    /** Compares this API with {@code released/NAME.txt}. If nothing breaks, writes {@code target/released/NAME.txt}. */
+    static boolean isDuty(String fact) {
+        return fact.startsWith(DUTY);
+    }
+
+    Api shownIn(Manual manual) {
+        return manual.shownPartOf(subjects);
+    }
+
     void assertKeepsReleased(String name) throws IOException {
+        assertKeepsReleased(name, this);
+    }
+
+    /**
+     * Compares this API with {@code released/NAME.txt}, which is from the last release. If nothing breaks, writes the
+     * part that the next version must keep to {@code target/released/NAME.txt}.
+     */
+    void assertKeepsReleased(String name, Api promised) throws IOException {
         Path released = Path.of("released", name + ".txt");
         Path next = Path.of("target").resolve(released);
         Files.deleteIfExists(next);
         List<String> breaks = breaksOf(read(released));
         if (!breaks.isEmpty()) {
             throw new AssertionError("This version breaks programs that rely on " + released
-                    + ". Keep the released form beside the new one, and deprecate it.\n" + String.join("\n", breaks));
+                    + ". If users gain by that, delete these lines there, and write the step into CHANGELOG.md.\n"
+                    + String.join("\n", breaks));
         }
         Files.createDirectories(next.getParent());
-        write(next);
+        promised.write(next);
     }
 
     List<String> breaksOf(Api released) {
@@ -56,10 +72,10 @@ final class Api {
                 return;
             }
             before.stream()
-                    .filter(fact -> !fact.startsWith(DUTY) && !now.contains(fact))
+                    .filter(fact -> !isDuty(fact) && !now.contains(fact))
                     .forEach(fact -> breaks.add(subject + " has lost: " + fact));
             now.stream()
-                    .filter(fact -> fact.startsWith(DUTY) && !before.contains(fact))
+                    .filter(fact -> isDuty(fact) && !before.contains(fact))
                     .forEach(fact -> breaks.add(subject + " has a new duty: " + fact));
         });
         return breaks;

@@ -25,8 +25,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The published jars keep their released signatures, which name no internal type. The local server and the command-line
- * tool keep their flags.
+ * The published jars keep the signatures that the manual of the last release shows, and name no internal type. The
+ * local server and the command-line tool keep their flags.
  */
 class ReleasedJarsTest {
     private static final Path CLUSTER_JAR = Path.of("../standalone-cluster/target/kafka-txn-cluster.jar");
@@ -40,7 +40,7 @@ class ReleasedJarsTest {
             "kafka-txn-test", ReferenceCluster.class,
             "kafka-txn-apache-kafka", ApacheKafka.class);
 
-    /** This method is released, so it stays. Add no other exception. */
+    /** Only the library calls this method. Add no other exception. */
     private static final String RELEASED_WITH_INTERNAL_TYPE =
             "io.github.kafkatxn.metrics.TransactionMetrics: public void attach(processor.internal.status.StatusSource)";
 
@@ -66,7 +66,7 @@ class ReleasedJarsTest {
         assertThat(signatures.usesOfInternalTypes())
                 .as("public signatures with an internal type, which a release would have to keep")
                 .isSubsetOf(RELEASED_WITH_INTERNAL_TYPE);
-        signatures.assertKeepsReleased(artifact);
+        signatures.assertKeepsReleased(artifact, signatures.shownIn(new Manual()));
     }
 
     @ParameterizedTest

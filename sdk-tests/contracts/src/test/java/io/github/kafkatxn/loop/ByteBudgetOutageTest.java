@@ -29,7 +29,7 @@ class ByteBudgetOutageTest extends TopicsFixture {
         Topics topics = topics(PARTITIONS);
         append(topics, backlog(topics));
         Set<Integer> failed = new HashSet<>();
-        RecordLoopBuilder builder = TransactionalLoop.builder(ProducerSettings.builder()
+        RecordLoopBuilder builder = RecordLoop.builder(ProducerSettings.builder()
                         .properties(target().clientConfig())
                         .transactionalId(unique("loop"))
                         .build())

@@ -281,7 +281,7 @@ class RecordLoopRandomTest {
 
         Member(String id) {
             this.id = id;
-            RecordLoopBuilder builder = TransactionalLoop.builder(ProducerSettings.builder()
+            RecordLoopBuilder builder = RecordLoop.builder(ProducerSettings.builder()
                             .bootstrapServers(kafka.bootstrapServers())
                             .transactionalId(id)
                             .build())

@@ -208,28 +208,6 @@ public final class ClusterSettings {
         }
 
         /**
-         * The same as {@link #maxVersion(ApiKey, int)}.
-         *
-         * @deprecated Use that method.
-         */
-        @Deprecated
-        @SuppressWarnings("InlineMeSuggester")
-        public Builder cap(ApiKeys key, int highest) {
-            return maxVersion(ApiKey.valueOf(key.name()), highest);
-        }
-
-        /**
-         * The same as {@link #maxVersion(int, ApiKey, int)}.
-         *
-         * @deprecated Use that method.
-         */
-        @Deprecated
-        @SuppressWarnings("InlineMeSuggester")
-        public Builder cap(int node, ApiKeys key, int highest) {
-            return maxVersion(node, ApiKey.valueOf(key.name()), highest);
-        }
-
-        /**
          * Sets the port of the first node. Each next node has the next port. Without it, the nodes use free ports.
          *
          * @param first 1 to 65535, and low enough for all nodes

@@ -28,16 +28,6 @@ public final class ManualClock implements InstantSource {
         this.millis = new AtomicLong(System.currentTimeMillis());
     }
 
-    /**
-     * Creates a clock that starts at the given time.
-     *
-     * @deprecated Use {@link #ManualClock()}, whose time matches the timestamps that clients give their records.
-     */
-    @Deprecated
-    public ManualClock(Instant start) {
-        this.millis = new AtomicLong(start.toEpochMilli());
-    }
-
     @Override
     public Instant instant() {
         return Instant.ofEpochMilli(millis.get());

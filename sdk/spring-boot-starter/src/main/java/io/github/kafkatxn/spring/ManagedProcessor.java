@@ -151,7 +151,7 @@ public final class ManagedProcessor {
     private List<PreflightProblem> preflight(Processor checked) {
         return KafkaTxnProperties.withPrefixInErrors(
                 "kafka-txn.processors." + name + ".preflight-timeout",
-                () -> checked.preflight(properties.preflightTimeout(), properties.outputTopics()));
+                () -> checked.preflight(properties.preflightTimeout(), properties.namedOutputTopics()));
     }
 
     /**

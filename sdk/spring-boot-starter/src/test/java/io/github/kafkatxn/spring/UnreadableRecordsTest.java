@@ -11,7 +11,7 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.google.protobuf.Timestamp;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
-import io.github.kafkatxn.loop.TransactionalLoop;
+import io.github.kafkatxn.loop.RecordLoop;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
@@ -112,7 +112,7 @@ class UnreadableRecordsTest {
                 .bootstrapServers(kafka.bootstrapServers())
                 .transactionalId("reader")
                 .build();
-        try (var loop = TransactionalLoop.builder(settings)
+        try (var loop = RecordLoop.builder(settings)
                 .on(input, (record, outputs) -> {})
                 .deadLetterTopic("dead")
                 .consume("readers")) {

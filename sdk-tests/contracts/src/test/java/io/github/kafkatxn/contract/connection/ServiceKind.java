@@ -3,7 +3,7 @@ package io.github.kafkatxn.contract.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.contract.support.TopicsFixture;
-import io.github.kafkatxn.loop.TransactionalLoop;
+import io.github.kafkatxn.loop.RecordLoop;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.RecordTransform;
 import io.github.kafkatxn.producer.ProducerSettings;
@@ -149,7 +149,7 @@ enum ServiceKind {
     }
 
     private static Runnable loop(Service service) {
-        var loop = TransactionalLoop.builder(settings(service))
+        var loop = RecordLoop.builder(settings(service))
                 .consumerProperties(service.clientProperties())
                 .on(TopicsFixture.strings(service.input), transform(service))
                 .consume(service.name);

@@ -9,6 +9,7 @@ import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.contract.support.KafkaFixture;
 import io.github.kafkatxn.jdbc.Database;
 import io.github.kafkatxn.jdbc.Outbox;
+import io.github.kafkatxn.loop.RecordLoop;
 import io.github.kafkatxn.loop.TransactionalLoop;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
@@ -165,7 +166,7 @@ final class CopyJob {
     }
 
     private void recordLoop() {
-        try (var loop = TransactionalLoop.builder(settings())
+        try (var loop = RecordLoop.builder(settings())
                 .consumerProperties(consumer)
                 .on(input(), copy())
                 .consume(name)) {

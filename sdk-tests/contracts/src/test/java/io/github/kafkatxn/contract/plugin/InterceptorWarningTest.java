@@ -8,7 +8,7 @@ import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.contract.plugin.CopyJob.Api;
 import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.TopicsFixture;
-import io.github.kafkatxn.loop.TransactionalLoop;
+import io.github.kafkatxn.loop.RecordLoop;
 import java.io.Serializable;
 import java.sql.SQLException;
 import java.util.List;
@@ -125,7 +125,7 @@ class InterceptorWarningTest {
 
     private List<String> warningsOfALoop(String interceptors) {
         job.producer.put(PROPERTY, interceptors);
-        TransactionalLoop.builder(job.settings())
+        RecordLoop.builder(job.settings())
                 .on(TopicsFixture.strings(job.in), (record, outputs) -> {})
                 .consume(job.name)
                 .close();

@@ -17,7 +17,7 @@ import io.github.kafkatxn.cluster.fault.RequestQuery;
 import io.github.kafkatxn.contract.producer.offsets.LostRequest;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProducerFixture;
-import io.github.kafkatxn.loop.TransactionalLoop;
+import io.github.kafkatxn.loop.RecordLoop;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
@@ -338,7 +338,7 @@ class EarlyPartitionsTest extends ProducerFixture {
     void aLoopTakesTheOptionFromItsSettings() {
         Topic<String, String> input = Topic.of(topic("in"), Serdes::String, Serdes::String);
         Topic<String, String> output = Topic.of(out, Serdes::String, Serdes::String);
-        try (var loop = TransactionalLoop.builder(early().build())
+        try (var loop = RecordLoop.builder(early().build())
                 .on(input, (record, outputs) -> outputs.send(output, "key", record.value()))
                 .consume(id)) {
             repeatUntil(this::hasEarlyRequestForTheOutput, () -> {

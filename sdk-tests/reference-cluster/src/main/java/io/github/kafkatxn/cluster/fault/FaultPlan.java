@@ -1,7 +1,6 @@
 package io.github.kafkatxn.cluster.fault;
 
 import java.util.List;
-import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
  * The faults of a cluster. Without rules, the cluster works normally. Thread-safe, but each {@link Fault} and
@@ -16,26 +15,6 @@ public interface FaultPlan {
      * @return the fault without an effect; call one of its methods that return a {@link FaultRule}
      */
     Fault on(ApiKey key);
-
-    /**
-     * The same as {@link #on(ApiKey)}.
-     *
-     * @deprecated Use that method.
-     */
-    @Deprecated
-    default Fault on(ApiKeys key) {
-        return on(key.id);
-    }
-
-    /**
-     * The same as {@link #on(ApiKey)}.
-     *
-     * @deprecated Use that method.
-     */
-    @Deprecated
-    default Fault on(int key) {
-        return on(ApiKey.of(key));
-    }
 
     /**
      * Plans a fault for requests of all API keys. A selector such as {@link Fault#group} then skips all requests that
@@ -77,14 +56,4 @@ public interface FaultPlan {
      * Reports both as an {@link AssertionError}.
      */
     void verifyUsed();
-
-    /**
-     * The same as {@link #isolateNode}.
-     *
-     * @deprecated Use that method.
-     */
-    @Deprecated
-    default FaultRule cutOff(int node) {
-        return isolateNode(node);
-    }
 }

@@ -1,7 +1,6 @@
 package io.github.kafkatxn.cluster.fault;
 
 import java.util.Optional;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** A request that a node has received, and the response if there is one. Thread-safe. Do not change the messages. */
@@ -45,15 +44,5 @@ public interface LoggedRequest {
      */
     default boolean is(ApiKey key) {
         return apiKey() == key.id();
-    }
-
-    /**
-     * The same as {@link #is(ApiKey)}.
-     *
-     * @deprecated Use that method.
-     */
-    @Deprecated
-    default boolean is(ApiKeys key) {
-        return apiKey() == key.id;
     }
 }

@@ -1,7 +1,6 @@
 package io.github.kafkatxn.cluster.fault;
 
 import java.util.List;
-import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
  * The requests that the nodes of a cluster have received from clients and from each other, with their responses.
@@ -19,26 +18,6 @@ public interface RequestLog {
      * @return a query for these requests
      */
     RequestQuery on(ApiKey key);
-
-    /**
-     * The same as {@link #on(ApiKey)}.
-     *
-     * @deprecated Use that method.
-     */
-    @Deprecated
-    default RequestQuery on(ApiKeys key) {
-        return on(key.id);
-    }
-
-    /**
-     * The same as {@link #on(ApiKey)}.
-     *
-     * @deprecated Use that method.
-     */
-    @Deprecated
-    default RequestQuery on(int key) {
-        return on(ApiKey.of(key));
-    }
 
     /**
      * Searches requests of all API keys. A selector such as {@link RequestQuery#group} then skips all requests that

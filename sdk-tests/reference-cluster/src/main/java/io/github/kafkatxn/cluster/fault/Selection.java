@@ -48,9 +48,7 @@ public interface Selection<S extends Selection<S>> {
      * @param prefix the beginning of the {@code client.id}
      * @return this
      */
-    default S clientIdPrefix(String prefix) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement clientIdPrefix");
-    }
+    S clientIdPrefix(String prefix);
 
     /**
      * Selects requests that contain a transactional id.

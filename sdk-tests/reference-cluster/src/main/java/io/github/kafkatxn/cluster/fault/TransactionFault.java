@@ -90,14 +90,4 @@ public interface TransactionFault {
      * @return the rule
      */
     FaultRule delayBeforeMarkers(Duration delay);
-
-    /**
-     * The coordinator completes the transaction after a delay in real time.
-     *
-     * @deprecated Use {@link #holdBeforeComplete}, and release the rule.
-     */
-    @Deprecated
-    default FaultRule delayBeforeComplete(Duration delay) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not implement delayBeforeComplete");
-    }
 }

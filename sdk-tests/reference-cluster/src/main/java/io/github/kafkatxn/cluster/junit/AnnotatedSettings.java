@@ -4,8 +4,6 @@ import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ManualClock;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import java.util.Arrays;
-import java.util.List;
-import java.util.stream.Stream;
 
 /** Converts {@link WithKafka} to {@link ClusterSettings}. */
 final class AnnotatedSettings {
@@ -22,7 +20,7 @@ final class AnnotatedSettings {
                     property.substring(0, equals).strip(),
                     property.substring(equals + 1).strip());
         }
-        for (String cap : maxVersions(annotation)) {
+        for (String cap : annotation.maxVersions()) {
             int colon = indexOf(cap, ':', "KEY:version");
             settings.maxVersion(
                     key(cap.substring(0, colon).strip()),
@@ -32,12 +30,6 @@ final class AnnotatedSettings {
             settings.clock(new ManualClock());
         }
         return settings.build();
-    }
-
-    @SuppressWarnings("deprecation")
-    private static List<String> maxVersions(WithKafka annotation) {
-        return Stream.concat(Stream.of(annotation.apiCaps()), Stream.of(annotation.maxVersions()))
-                .toList();
     }
 
     private static int indexOf(String text, char separator, String format) {

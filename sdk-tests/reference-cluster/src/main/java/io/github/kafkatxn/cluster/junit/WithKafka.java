@@ -62,12 +62,4 @@ public @interface WithKafka {
      * @return true if tests can have a parameter of type {@link io.github.kafkatxn.cluster.ManualClock}
      */
     boolean manualClock() default false;
-
-    /**
-     * The same as {@link #maxVersions}.
-     *
-     * @deprecated Use that element.
-     */
-    @Deprecated
-    String[] apiCaps() default {};
 }

@@ -77,12 +77,6 @@ final class TransactionFaultBuilder implements TransactionFault {
         return rule(Step.MARKERS, "delay the markers by " + delay, delayBy(delay));
     }
 
-    @Deprecated
-    @Override
-    public FaultRule delayBeforeComplete(Duration delay) {
-        return rule(Step.COMPLETE, "delay COMPLETE by " + delay, delayBy(delay));
-    }
-
     private static StepEffect delayBy(Duration delay) {
         long millis = FaultBuilder.millis(delay);
         return (rule, loop, next) -> {
