@@ -13,6 +13,8 @@ import java.util.Deque;
  */
 public final class FencingCounter {
     private static final Duration WINDOW = Duration.ofMinutes(5);
+
+    /** The sixth fencing within the window stops the lane or the loop. */
     private static final int MAX = 5;
 
     private final Deque<Long> times = new ArrayDeque<>();
