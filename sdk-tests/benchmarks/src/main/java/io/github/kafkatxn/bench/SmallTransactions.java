@@ -43,13 +43,11 @@ final class SmallTransactions {
      * {@return a {@link TransactionalProducer} with its defaults}
      *
      * @param flushes whether it waits for the records before it sends the offsets
-     * @param addsEarly whether it has the option {@code addPartitionsEarly}
      */
-    Writer ofLibrary(String servers, String transactionalId, boolean flushes, boolean addsEarly) {
+    Writer ofLibrary(String servers, String transactionalId, boolean flushes) {
         ProducerSettings settings = ProducerSettings.builder()
                 .bootstrapServers(servers)
                 .transactionalId(transactionalId)
-                .addPartitionsEarly(addsEarly)
                 .build();
         TransactionalProducer<byte[], byte[]> producer =
                 TransactionalProducer.create(settings, ByteArraySerializer::new, ByteArraySerializer::new);

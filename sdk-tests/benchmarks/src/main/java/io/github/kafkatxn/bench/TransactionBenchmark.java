@@ -24,7 +24,6 @@ final class TransactionBenchmark {
     private static final Map<String, String> SHORT_HOLD = Map.of("add.partitions.to.txn.retry.backoff.ms", "1");
 
     private static final String PRODUCER = "producer";
-    private static final String EARLY = "producer-early";
     private static final String WITHOUT_FLUSH = "producer-without-flush";
     private static final String DEFAULTS = "kafka";
     private static final String BACKOFF = "kafka-backoff";
@@ -89,9 +88,8 @@ final class TransactionBenchmark {
         Map<String, Object> backoff = Map.of("retry.backoff.ms", 2);
         Map<String, Object> noLinger = Map.of("retry.backoff.ms", 2, "linger.ms", 0);
         Map<String, Function<String, SmallTransactions.Writer>> all = new LinkedHashMap<>();
-        all.put(PRODUCER, id -> transactions.ofLibrary(servers, id, true, false));
-        all.put(EARLY, id -> transactions.ofLibrary(servers, id, true, true));
-        all.put(WITHOUT_FLUSH, id -> transactions.ofLibrary(servers, id, false, false));
+        all.put(PRODUCER, id -> transactions.ofLibrary(servers, id, true));
+        all.put(WITHOUT_FLUSH, id -> transactions.ofLibrary(servers, id, false));
         all.put(DEFAULTS, id -> transactions.ofKafka(servers, id, Map.of(), false));
         all.put(BACKOFF, id -> transactions.ofKafka(servers, id, backoff, false));
         all.put(BACKOFF + FLUSH, id -> transactions.ofKafka(servers, id, backoff, true));
@@ -131,8 +129,6 @@ final class TransactionBenchmark {
             report.addRatios(part + " " + PRODUCER + "/" + peer, measured.ratios(PRODUCER, peer, Millis::value));
         }
         report.addRatios(part + " " + WITHOUT_FLUSH + "/" + best, measured.ratios(WITHOUT_FLUSH, best, Millis::value));
-        String bestOfAll = quickest(measured, best, BACKOFF + FLUSH, NO_LINGER + FLUSH);
-        report.addRatios(part + " " + EARLY + "/" + bestOfAll, measured.ratios(EARLY, bestOfAll, Millis::value));
     }
 
     private static String quickest(Rounds<Millis> measured, String... peers) {

@@ -27,7 +27,7 @@ public final class Linger {
     }
 
     /** Throws if this version of kafka-clients has other fields, or if the JVM refuses to change a final field. */
-    Linger(Producer<?, ?> producer) throws ReflectiveOperationException {
+    private Linger(Producer<?, ?> producer) throws ReflectiveOperationException {
         accumulator =
                 Objects.requireNonNull(field(KafkaProducer.class, "accumulator").get(producer));
         sender = (Sender)
@@ -47,15 +47,7 @@ public final class Linger {
         }
     }
 
-    int millis() {
-        try {
-            return linger.getInt(accumulator);
-        } catch (IllegalAccessException e) {
-            throw new IllegalStateException("the field was readable before", e);
-        }
-    }
-
-    void set(int millis) {
+    private void set(int millis) {
         try {
             linger.setInt(accumulator, millis);
         } catch (IllegalAccessException e) {

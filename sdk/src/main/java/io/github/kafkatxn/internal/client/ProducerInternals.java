@@ -21,7 +21,7 @@ public final class ProducerInternals {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerInternals.class);
     private static final AtomicBoolean WARNED = new AtomicBoolean();
 
-    final Object transactionManager;
+    private final Object transactionManager;
     private final Method identity;
     private final Method version2;
     private final Field transactionStarted;

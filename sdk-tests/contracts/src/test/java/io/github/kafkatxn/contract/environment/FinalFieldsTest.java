@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
-import io.github.kafkatxn.cluster.fault.ApiKey;
-import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
@@ -34,55 +32,23 @@ class FinalFieldsTest {
 
     @Test
     void bothProcessorsWorkAndTheReferenceNamesEachRefusedField() throws Exception {
-        Set<?> refused = (Set<?>) callInGuard(Copies.class);
+        Thread thread = Thread.currentThread();
+        ClassLoader before = thread.getContextClassLoader();
+        Set<?> refused;
+        try (FinalFieldGuard guard = new FinalFieldGuard()) {
+            thread.setContextClassLoader(guard);
+            Object copies =
+                    guard.loadClass(Copies.class.getName()).getConstructor().newInstance();
+            refused = (Set<?>) ((Callable<?>) copies).call();
+        } finally {
+            thread.setContextClassLoader(before);
+        }
 
         List<String> rows = Files.readAllLines(REFERENCE).stream()
                 .filter(line -> line.contains("| overwrites final |"))
                 .toList();
         assertThat(refused).isNotEmpty().hasSameSizeAs(rows);
         assertThat(refused).allSatisfy(field -> assertThat(rows).anyMatch(row -> row.contains("`" + field + "`")));
-    }
-
-    @Test
-    void aProducerOmitsItsEarlyRequestWithOneWarning() throws Exception {
-        try (var log = new CapturedLog()) {
-            assertThat(callInGuard(EarlyProducer.class)).isEqualTo(List.of("a", "b"));
-
-            assertThat(log.lines("addPartitionsEarly has no effect"))
-                    .singleElement()
-                    .asString()
-                    .contains("lingerMs");
-        }
-    }
-
-    private static Object callInGuard(Class<? extends Callable<?>> program) throws Exception {
-        Thread thread = Thread.currentThread();
-        ClassLoader before = thread.getContextClassLoader();
-        try (FinalFieldGuard guard = new FinalFieldGuard()) {
-            thread.setContextClassLoader(guard);
-            return ((Callable<?>)
-                            guard.loadClass(program.getName()).getConstructor().newInstance())
-                    .call();
-        } finally {
-            thread.setContextClassLoader(before);
-        }
-    }
-
-    /** Runs in the guard, and returns the committed values. */
-    public static final class EarlyProducer implements Callable<List<String>> {
-        @Override
-        public List<String> call() {
-            try (ReferenceCluster kafka =
-                    ReferenceCluster.start(ClusterSettings.builder().nodes(1).build())) {
-                assertThat(new CopyPrograms().apply(kafka, "early")).isEmpty();
-                assertThat(kafka.requests()
-                                .on(ApiKey.ADD_PARTITIONS_TO_TXN)
-                                .fromClients()
-                                .list())
-                        .isEmpty();
-                return kafka.records("early").stream().map(TopicRecord::value).toList();
-            }
-        }
     }
 
     /** Runs in the guard, and returns the refused fields. */

@@ -6,24 +6,17 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectNeste
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectNestedMethod;
 
 import io.github.kafkatxn.cluster.ClientLoader;
-import io.github.kafkatxn.cluster.ClusterSettings;
-import io.github.kafkatxn.cluster.ReferenceCluster;
-import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.contract.processor.ProcessorContracts;
 import io.github.kafkatxn.contract.producer.ProducerContracts;
 import io.github.kafkatxn.contract.promise.PromiseContracts;
 import io.github.kafkatxn.contract.support.KafkaTarget;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ReferenceClusterTarget;
-import io.github.kafkatxn.producer.ProducerSettings;
-import io.github.kafkatxn.producer.TransactionalProducer;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.platform.engine.DiscoverySelector;
@@ -50,52 +43,6 @@ class OldestClientTest {
                     oldest.call(Contracts.class, "run", target.cluster().bootstrapServers());
 
             assertThat(failures).isEmpty();
-        }
-    }
-
-    @Test
-    void aProducerAddsItsPartitionsEarly() throws Exception {
-        try (ReferenceCluster kafka = ReferenceCluster.start(
-                        ClusterSettings.builder().nodes(1).build());
-                ClientLoader oldest = ClientLoader.with(OldestVersions.jars())) {
-            kafka.createTopics("out:3");
-            int committed = 0;
-            while (kafka.requests()
-                            .on(ApiKey.ADD_PARTITIONS_TO_TXN)
-                            .fromClients()
-                            .count()
-                    == 0) {
-                assertThat(committed).as("records without an early request").isLessThan(200);
-                committed += (Integer) oldest.call(EarlyProducer.class, "commit", kafka.bootstrapServers());
-            }
-
-            assertThat(kafka.records("out")).hasSize(committed);
-        }
-    }
-
-    /** Runs in the loader with the old client. */
-    public static final class EarlyProducer {
-        private static final int TRANSACTIONS = 20;
-
-        private EarlyProducer() {}
-
-        /** {@return the number of committed records} */
-        public static int commit(String bootstrapServers) {
-            ProducerSettings settings = ProducerSettings.builder()
-                    .bootstrapServers(bootstrapServers)
-                    .transactionalId("early")
-                    .addPartitionsEarly(true)
-                    .property("linger.ms", 1_000)
-                    .build();
-            try (var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
-                producer.init().orElseThrow();
-                for (int i = 0; i < TRANSACTIONS; i++) {
-                    var transaction = producer.beginTransaction().orElseThrow();
-                    var unused = transaction.send(new ProducerRecord<>("out", 0, null, "value"));
-                    transaction.commit().orElseThrow();
-                }
-            }
-            return TRANSACTIONS;
         }
     }
 

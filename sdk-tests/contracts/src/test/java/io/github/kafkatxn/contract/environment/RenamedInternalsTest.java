@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
-import io.github.kafkatxn.cluster.fault.ApiKey;
-import io.github.kafkatxn.contract.support.CapturedLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +25,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A later kafka-clients has renamed internals that the reference lists. The programs behave as its tables say. */
 @Tag("exhaustive")
@@ -65,38 +62,6 @@ class RenamedInternalsTest {
     @Test
     void allInternalsThatNoProgramNeedsAreRenamed() throws Exception {
         check(new Row(namesOf(rows().stream().filter(row -> !row.stopsAcknowledgements())), ""), 2);
-    }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "TransactionManager.partitionsInTransaction",
-                "TransactionManager.transactionCoordinator",
-                "RecordAccumulator.lingerMs",
-                "KafkaProducer.metadata",
-                "isTransactionV2Enabled",
-                "common.requests.*"
-            })
-    void withoutOneOfItsFieldsTheEarlyRequestIsOmittedWithOneWarning(String name) throws Exception {
-        try (var loader = new RenamedInternalsLoader(CopyPrograms.class, List.of(name));
-                var log = new CapturedLog()) {
-            for (int producers = 0; producers < 2; producers++) {
-                try (var kafka = ReferenceCluster.start(
-                        ClusterSettings.builder().nodes(1).build())) {
-                    assertThat(programs(loader).apply(kafka, "early")).isEmpty();
-
-                    assertThat(kafka.records("early"))
-                            .extracting(TopicRecord::value)
-                            .containsExactly("a", "b");
-                    assertThat(kafka.requests()
-                                    .on(ApiKey.ADD_PARTITIONS_TO_TXN)
-                                    .fromClients()
-                                    .list())
-                            .isEmpty();
-                }
-            }
-            assertThat(log.lines("addPartitionsEarly has no effect")).hasSize(1);
-        }
     }
 
     @ParameterizedTest
@@ -147,15 +112,8 @@ class RenamedInternalsTest {
                 .flatMap(row -> Stream.of(Arguments.of(row, 2), Arguments.of(row, 1)));
     }
 
-    @SuppressWarnings("unchecked") // The loader has its own copy of the class.
-    private static BiFunction<ReferenceCluster, String, Optional<String>> programs(RenamedInternalsLoader loader)
-            throws ReflectiveOperationException {
-        return (BiFunction<ReferenceCluster, String, Optional<String>>)
-                loader.loadClass(CopyPrograms.class.getName()).getConstructor().newInstance();
-    }
-
     private void check(Row row, int transactionVersion) throws Exception {
-        List<String> programs = new ArrayList<>(List.of("producer", "early", "loop", "processor", "ledger"));
+        List<String> programs = new ArrayList<>(List.of("producer", "loop", "processor", "ledger"));
         ClusterSettings.Builder settings = ClusterSettings.builder().transactionVersion(transactionVersion);
         if (transactionVersion == 2) {
             settings.shareVersion(3);
@@ -163,7 +121,11 @@ class RenamedInternalsTest {
         }
         try (var loader = new RenamedInternalsLoader(CopyPrograms.class, row.names());
                 var kafka = ReferenceCluster.start(settings.build())) {
-            var copy = programs(loader);
+            @SuppressWarnings("unchecked") // The loader has its own copy of the class.
+            var copy = (BiFunction<ReferenceCluster, String, Optional<String>>)
+                    loader.loadClass(CopyPrograms.class.getName())
+                            .getConstructor()
+                            .newInstance();
             Map<String, Future<Optional<String>>> runs = new LinkedHashMap<>();
             programs.forEach(program -> runs.put(program, threads.submit(() -> copy.apply(kafka, program))));
 

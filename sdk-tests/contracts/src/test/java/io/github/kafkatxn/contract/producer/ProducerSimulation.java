@@ -90,9 +90,6 @@ final class ProducerSimulation implements AutoCloseable {
                 .property("max.block.ms", 1_200)
                 .property("request.timeout.ms", 700)
                 .property("delivery.timeout.ms", faults.any(1_500, 3_000))
-                .addPartitionsEarly(faults.addsPartitionsEarly)
-                // The option acts only on records that still wait in the buffer.
-                .property("linger.ms", faults.addsPartitionsEarly ? 50 : 5)
                 .listener(new TransactionListener() {
                     @Override
                     public void onEnd(

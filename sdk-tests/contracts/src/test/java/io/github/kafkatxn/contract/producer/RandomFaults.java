@@ -29,7 +29,6 @@ import org.apache.kafka.common.protocol.Errors;
  * The random choices of a {@link ProducerSimulation}: faults of the cluster, interrupts, and calls of other threads.
  */
 final class RandomFaults implements AutoCloseable {
-    final boolean addsPartitionsEarly;
     private final ReferenceCluster kafka;
     private final SimulatedInput.Kind kind;
     private final Random random;
@@ -46,7 +45,6 @@ final class RandomFaults implements AutoCloseable {
         this.kafka = kafka;
         this.kind = kind;
         this.random = new Random(seed);
-        this.addsPartitionsEarly = below(3) == 0;
         this.admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()));
     }
 
@@ -142,11 +140,8 @@ final class RandomFaults implements AutoCloseable {
                 ? any(ApiKey.ADD_OFFSETS_TO_TXN, ApiKey.ADD_PARTITIONS_TO_TXN)
                 : inputs;
         ApiKey rare = any(ApiKey.INIT_PRODUCER_ID, ApiKey.WRITE_TXN_MARKERS, additions);
-        boolean hitsEarlyRequest = addsPartitionsEarly && oneIn(4);
-        ApiKey key =
-                hitsEarlyRequest ? ApiKey.ADD_PARTITIONS_TO_TXN : any(ApiKey.END_TXN, ApiKey.PRODUCE, inputs, rare);
-        Fault ofAnySender = kafka.faults().on(key).times(any(1, 1, 1, 2, 4));
-        Fault fault = hitsEarlyRequest ? ofAnySender.fromClients() : ofAnySender;
+        ApiKey key = any(ApiKey.END_TXN, ApiKey.PRODUCE, inputs, rare);
+        Fault fault = kafka.faults().on(key).times(any(1, 1, 1, 2, 4));
         Duration delay = Duration.ofMillis(any(50L, 750L, 900L, 1_500L, 2_600L));
         Errors error = errorOf(key);
         switch (below(key == ApiKey.WRITE_TXN_MARKERS ? 5 : 11)) {

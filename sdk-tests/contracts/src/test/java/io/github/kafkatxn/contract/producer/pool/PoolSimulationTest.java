@@ -20,7 +20,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.SplittableRandom;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -51,7 +50,6 @@ class PoolSimulationTest extends KafkaFixture {
     private String out;
     private ProcessorEvents events;
     private TransactionPool<String, String> pool;
-    private boolean addsPartitionsEarly;
 
     static Stream<Arguments> runs() {
         return Seeds.upTo(1)
@@ -60,10 +58,11 @@ class PoolSimulationTest extends KafkaFixture {
     }
 
     @BeforeEach
-    void createTopic() {
+    void createTopicAndPool() {
         id = unique("pool");
         out = probe().createTopic(unique("out"), PARTITIONS.size(), 3);
         events = new ProcessorEvents();
+        pool = startPool();
     }
 
     @AfterEach
@@ -76,8 +75,6 @@ class PoolSimulationTest extends KafkaFixture {
     void eachResultIsTrue(ApiKey request, long seed) throws Exception {
         String run = "-Dsimulation.seed=" + seed;
         System.out.println(request + " with " + run);
-        addsPartitionsEarly = new SplittableRandom(seed + request.id()).nextBoolean();
-        pool = startPool();
         Map<String, BatchResult> results = new LinkedHashMap<>();
         for (Disturbance disturbance : Disturbance.drawAll(request, new Random(seed))) {
             results.put(disturbance.toString(), sendDuring(disturbance));
@@ -155,7 +152,6 @@ class PoolSimulationTest extends KafkaFixture {
                 .property("retry.backoff.ms", 5)
                 .property("reconnect.backoff.ms", 5)
                 .property("reconnect.backoff.max.ms", 20)
-                .addPartitionsEarly(addsPartitionsEarly)
                 .listener(events)
                 .build();
         return TransactionPool.start(settings, 1, StringSerializer::new, StringSerializer::new);

@@ -25,11 +25,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A loop with {@code addPartitionsEarly} copies 200 records per second on three real brokers. Each broker is killed
- * once and paused once, so the failures meet the leaders and both coordinators.
+ * A loop copies 200 records per second on three real brokers. Each broker is killed once and paused once, so the
+ * failures meet the leaders and both coordinators.
  */
 @Tag("nightly")
-class EarlyPartitionsUnderFailuresTest {
+class SpacingUnderFailuresTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);
 
     @AutoClose("shutdownNow")
@@ -96,7 +96,6 @@ class EarlyPartitionsUnderFailuresTest {
         ProducerSettings settings = ProducerSettings.builder()
                 .bootstrapServers(kafka.bootstrapServers())
                 .transactionalId("loop")
-                .addPartitionsEarly(true)
                 .transactionTimeout(Duration.ofSeconds(15))
                 .property("request.timeout.ms", 2_000)
                 .build();
