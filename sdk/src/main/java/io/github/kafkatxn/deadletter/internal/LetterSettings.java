@@ -6,7 +6,7 @@ import io.github.kafkatxn.internal.config.PropertyChecks;
 import io.github.kafkatxn.internal.config.Timeouts;
 import io.github.kafkatxn.internal.record.RecordSize;
 import io.github.kafkatxn.producer.ProducerSettings;
-import io.github.kafkatxn.producer.internal.ProducerAccess;
+import io.github.kafkatxn.producer.internal.SettingsAccess;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -179,7 +179,7 @@ public record LetterSettings(
     ProducerSettings producer(String deadLetterTopicId) {
         ProducerSettings.Builder settings =
                 producer(ClientSettings.forOneCall(producerProperties, lastValues), timeout);
-        return ProducerAccess.withGeneratedId(settings, transactionalId(deadLetterTopicId), idPrefix())
+        return SettingsAccess.withGeneratedId(settings, transactionalId(deadLetterTopicId), idPrefix())
                 .build();
     }
 

@@ -20,12 +20,6 @@ public final class Linger {
     private final Sender sender;
     private final Field linger;
 
-    /** A producer calls those of its listeners that also implement this interface, when it has created its client. */
-    public interface Listener {
-        /** Receives the setter for {@code linger.ms}. */
-        void onClientCreated(IntConsumer lingerMillis);
-    }
-
     /** Throws if this version of kafka-clients has other fields, or if the JVM refuses to change a final field. */
     private Linger(Producer<?, ?> producer) throws ReflectiveOperationException {
         accumulator =

@@ -11,5 +11,5 @@ public interface ProducerClientListener {
     void onClientCreated(Producer<?, ?> client);
 
     /** The producer has closed this client. Any thread can call this. */
-    void onClientClosed(Producer<?, ?> client);
+    default void onClientClosed(Producer<?, ?> client) {}
 }

@@ -21,10 +21,6 @@ public final class ProducerAccess {
 
     /** Reaches the package-private members. */
     public interface Accessor {
-        ClientSettings client(ProducerSettings settings);
-
-        ProducerSettings.Builder withGeneratedId(ProducerSettings.Builder settings, String prefix);
-
         void silenceAborts(TransactionalProducer<?, ?> producer);
 
         TxnResult<?> checkReady(TransactionalProducer<?, ?> producer);
@@ -35,25 +31,14 @@ public final class ProducerAccess {
 
     private ProducerAccess() {}
 
-    /** The class of the settings calls this when it is initialised, and so before any settings or producers exist. */
+    /** The class of the producers calls this when it is initialised, and so before any producer exists. */
     public static void register(Accessor ofProducers) {
         accessor = ofProducers;
     }
 
     /** {@return the settings from which other clients with the producer's credentials are created} */
     public static ClientSettings client(ProducerSettings settings) {
-        return accessor().client(settings);
-    }
-
-    /**
-     * {@return the builder, with a transactional id that the library has generated} If the brokers refuse the id, the
-     * error names the prefix to grant.
-     *
-     * @param prefix the part of the id that the application has chosen, with its slash
-     */
-    public static ProducerSettings.Builder withGeneratedId(
-            ProducerSettings.Builder settings, String id, String prefix) {
-        return accessor().withGeneratedId(settings.transactionalId(id), prefix);
+        return SettingsAccess.client(settings);
     }
 
     /** The same as the other {@code create}, for serialized records. */

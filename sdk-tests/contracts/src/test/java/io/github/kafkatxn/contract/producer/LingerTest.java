@@ -6,23 +6,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProducerFixture;
 import io.github.kafkatxn.internal.client.Linger;
+import io.github.kafkatxn.internal.client.ProducerClientListener;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import java.util.function.IntConsumer;
+import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
 
 /** Fails if kafka-clients has changed the fields that {@link Linger} uses. A processor would only be slower. */
 @OnCluster(REFERENCE)
 class LingerTest extends ProducerFixture {
-    private static final class Setter implements TransactionListener, Linger.Listener {
+    private static final class Setter implements TransactionListener, ProducerClientListener {
         IntConsumer lingerMillis = millis -> {};
 
         @Override
-        public void onClientCreated(IntConsumer setter) {
-            lingerMillis = setter;
+        public void onClientCreated(Producer<?, ?> client) {
+            lingerMillis = Linger.of(client);
         }
     }
 

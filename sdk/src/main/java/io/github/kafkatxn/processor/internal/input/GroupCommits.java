@@ -17,7 +17,7 @@ import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.SharedCore;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
-import io.github.kafkatxn.producer.internal.ProducerAccess;
+import io.github.kafkatxn.producer.internal.SettingsAccess;
 import io.github.kafkatxn.producer.internal.StableOffsets;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
@@ -191,7 +191,7 @@ final class GroupCommits implements InputCommits {
     /** Another thread makes the call, so that a stop can end the wait. */
     private Map<TopicPartition, OffsetAndMetadata> fetch(Node broker, List<TopicPartition> partitions) {
         Settings settings = lane.settings;
-        try (StableOffsets offsets = new StableOffsets(ProducerAccess.client(settings.producer(lane.number, 0)))) {
+        try (StableOffsets offsets = new StableOffsets(SettingsAccess.client(settings.producer(lane.number, 0)))) {
             return cluster.get(CompletableFuture.supplyAsync(
                     () -> offsets.fetch(broker, settings.groupId, partitions, Deadline.in(CALL_TIMEOUT)),
                     call -> LaneContext.daemon("kafka-txn-offsets " + lane, call)));

@@ -12,7 +12,7 @@ class BacklogLingerTest {
     @Test
     void theLingerIsLongOnlyDuringABacklog() {
         BacklogLinger linger = new BacklogLinger(true);
-        linger.onClientCreated(changes::add);
+        linger.use(changes::add);
 
         List.of(false, true, true, false, false).forEach(linger::set);
 
@@ -22,10 +22,10 @@ class BacklogLingerTest {
     @Test
     void aNewClientGetsTheLongLingerToo() {
         BacklogLinger linger = new BacklogLinger(true);
-        linger.onClientCreated(millis -> {});
+        linger.use(millis -> {});
         linger.set(true);
 
-        linger.onClientCreated(changes::add);
+        linger.use(changes::add);
         linger.set(true);
 
         assertThat(changes).containsExactly(50);
@@ -34,7 +34,7 @@ class BacklogLingerTest {
     @Test
     void aGivenLingerIsKept() {
         BacklogLinger linger = new BacklogLinger(false);
-        linger.onClientCreated(changes::add);
+        linger.use(changes::add);
 
         List.of(true, false).forEach(linger::set);
 

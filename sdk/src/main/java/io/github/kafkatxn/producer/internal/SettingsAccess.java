@@ -1,0 +1,45 @@
+package io.github.kafkatxn.producer.internal;
+
+import io.github.kafkatxn.internal.config.ClientSettings;
+import io.github.kafkatxn.producer.ProducerSettings;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Gives the other parts of this library the members of the producer's settings that are no public API. Thread-safe. */
+public final class SettingsAccess {
+    private static volatile @Nullable Accessor accessor;
+
+    /** Reaches the package-private members. */
+    public interface Accessor {
+        ClientSettings client(ProducerSettings settings);
+
+        ProducerSettings.Builder withGeneratedId(ProducerSettings.Builder settings, String prefix);
+    }
+
+    private SettingsAccess() {}
+
+    /** The class of the settings calls this when it is initialised, and so before any settings or builders exist. */
+    public static void register(Accessor ofSettings) {
+        accessor = ofSettings;
+    }
+
+    /** {@return the settings from which other clients with the producer's credentials are created} */
+    public static ClientSettings client(ProducerSettings settings) {
+        return accessor().client(settings);
+    }
+
+    /**
+     * {@return the builder, with a transactional id that the library has generated} If the brokers refuse the id, the
+     * error names the prefix to grant.
+     *
+     * @param prefix the part of the id that the application has chosen, with its slash
+     */
+    public static ProducerSettings.Builder withGeneratedId(
+            ProducerSettings.Builder settings, String id, String prefix) {
+        return accessor().withGeneratedId(settings.transactionalId(id), prefix);
+    }
+
+    private static Accessor accessor() {
+        return Objects.requireNonNull(accessor);
+    }
+}
