@@ -4,14 +4,12 @@ import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.admin.ShareGroupCorrection;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.result.Operation;
-import io.github.kafkatxn.share.TransactionalShareConsumer;
 import io.github.kafkatxn.share.internal.ShareCapability;
-import io.github.kafkatxn.share.internal.ShareConsumerAccess;
+import io.github.kafkatxn.share.internal.consumer.ShareConsumerEngine;
 import java.time.Duration;
 import java.util.Map;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.RetriableException;
-import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,7 +32,7 @@ final class ShareStart {
     }
 
     /** {@return a consumer that has subscribed} */
-    TransactionalShareConsumer<byte[], byte[]> newConsumer() {
+    ShareConsumerEngine<byte[], byte[]> newConsumer() {
         if (!checked) {
             requireTransactionalAcknowledgements();
             if (configuresGroup) {
@@ -50,9 +48,8 @@ final class ShareStart {
             checked = true;
         }
         topics.refresh();
-        TransactionalShareConsumer<byte[], byte[]> consumer = settings.create(() -> TransactionalShareConsumer.create(
-                settings.client().forBuilder(), new ByteArrayDeserializer(), new ByteArrayDeserializer()));
-        ShareConsumerAccess.releaseCorruptBatches(consumer);
+        ShareConsumerEngine<byte[], byte[]> consumer = settings.create(
+                () -> ShareConsumerEngine.ofBytes(settings.client().forBuilder()));
         try {
             // This call fails if kafka-clients has unknown internals.
             consumer.shareGroupMetadata().orElseThrow();

@@ -1,19 +1,7 @@
 package io.github.kafkatxn.share;
 
-import io.github.kafkatxn.internal.client.ShareConsumerInternals.PartitionAcknowledgements;
-import io.github.kafkatxn.share.internal.strict.AcknowledgementHistory.TakenSet;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.SortedMap;
-import java.util.stream.Collectors;
-import org.apache.kafka.clients.consumer.AcknowledgeType;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.common.TopicIdPartition;
-import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
+import io.github.kafkatxn.share.internal.consumer.AcknowledgementsAccess;
+import io.github.kafkatxn.share.internal.consumer.TakenAcknowledgements;
 
 /**
  * Acknowledgements of a share consumer for a transaction (KIP-1289).
@@ -24,135 +12,38 @@ import org.jspecify.annotations.Nullable;
  * {@link TransactionalShareConsumer#takeBack}.
  */
 public final class ShareAcknowledgements {
-    private static final byte GAP = 0;
+    static {
+        AcknowledgementsAccess.register(new AcknowledgementsAccess.Accessor() {
+            @Override
+            public ShareAcknowledgements wrap(TakenAcknowledgements contents) {
+                return new ShareAcknowledgements(contents);
+            }
 
-    private final Map<TopicIdPartition, List<AcknowledgementBatch>> batches;
-    private final Map<TopicIdPartition, ? extends PartitionAcknowledgements<?, ?>> taken;
-    private final Acquisitions acquisitions;
-    private final @Nullable TakenSet history;
-
-    /** The acquisitions that these acknowledgements belong to. */
-    private final List<ConsumerRecord<?, ?>> acquired = new ArrayList<>();
-
-    /**
-     * A range of consecutive offsets.
-     *
-     * @param firstOffset the first offset
-     * @param lastOffset the last offset, inclusive
-     * @param types the ids of {@link AcknowledgeType}, or 0 for an offset without a record (a gap). Contains one id for
-     *     the whole range, or one id for each offset
-     */
-    public record AcknowledgementBatch(long firstOffset, long lastOffset, List<Byte> types) {
-
-        /**
-         * Copies the list.
-         *
-         * @param firstOffset the first offset
-         * @param lastOffset the last offset, inclusive
-         * @param types without null elements
-         */
-        public AcknowledgementBatch {
-            types = List.copyOf(types);
-        }
-    }
-
-    ShareAcknowledgements(
-            Map<TopicIdPartition, ? extends PartitionAcknowledgements<?, ?>> taken,
-            Acquisitions acquisitions,
-            @Nullable TakenSet history) {
-        this.taken = Map.copyOf(taken);
-        this.acquisitions = acquisitions;
-        this.history = history;
-        taken.forEach(this::addAcquisitions);
-        acquired.forEach(acquisitions::watch);
-        Map<TopicIdPartition, List<AcknowledgementBatch>> all = new HashMap<>();
-        taken.forEach((partition, of) -> all.put(partition, batches(of.types())));
-        this.batches = Map.copyOf(all);
-    }
-
-    /** A record that the consumer could not deserialize has no object, so it gets an empty one. */
-    private void addAcquisitions(TopicIdPartition partition, PartitionAcknowledgements<?, ?> of) {
-        Map<Long, ConsumerRecord<?, ?>> readable = new HashMap<>();
-        of.records().forEach(record -> readable.put(record.offset(), record));
-        of.types().forEach((offset, type) -> {
-            if (type != null) {
-                acquired.add(readable.computeIfAbsent(
-                        offset,
-                        unreadable -> new ConsumerRecord<>(partition.topic(), partition.partition(), offset, "", "")));
+            @Override
+            public TakenAcknowledgements contents(ShareAcknowledgements acknowledgements) {
+                return acknowledgements.contents;
             }
         });
     }
 
-    /** {@return the acknowledged offsets of each partition, in ascending order} */
-    public Map<TopicIdPartition, List<AcknowledgementBatch>> batches() {
-        return batches;
+    private final TakenAcknowledgements contents;
+
+    private ShareAcknowledgements(TakenAcknowledgements contents) {
+        this.contents = contents;
     }
 
     /** {@return the number of acknowledged records, without gaps} */
     public int records() {
-        return acquired.size();
+        return contents.records();
     }
 
     /** {@return whether there is no acknowledgement} */
     public boolean isEmpty() {
-        return batches.isEmpty();
-    }
-
-    /**
-     * {@return the partitions of the acknowledged records that a later poll has returned again} That happens after a
-     * lock has expired. Unless the set is empty, a transaction refuses these acknowledgements, because it could
-     * otherwise commit the outputs of both deliveries.
-     */
-    public Set<TopicPartition> redeliveredPartitions() {
-        return acquired.stream()
-                .filter(acquisitions::isOutdated)
-                .map(record -> new TopicPartition(record.topic(), record.partition()))
-                .collect(Collectors.toUnmodifiableSet());
-    }
-
-    Map<TopicIdPartition, ? extends PartitionAcknowledgements<?, ?>> taken() {
-        return taken;
-    }
-
-    /** {@return null unless the consumer is strict} */
-    @Nullable
-    TakenSet history() {
-        return history;
-    }
-
-    boolean isFrom(Acquisitions ofConsumer) {
-        return acquisitions == ofConsumer;
-    }
-
-    private static List<AcknowledgementBatch> batches(SortedMap<Long, ? extends @Nullable AcknowledgeType> types) {
-        List<AcknowledgementBatch> batches = new ArrayList<>();
-        List<Byte> run = new ArrayList<>();
-        long first = 0;
-        for (Map.Entry<Long, ? extends @Nullable AcknowledgeType> entry : types.entrySet()) {
-            long offset = entry.getKey();
-            if (!run.isEmpty() && offset != first + run.size()) {
-                batches.add(batch(first, run));
-                run = new ArrayList<>();
-            }
-            if (run.isEmpty()) {
-                first = offset;
-            }
-            AcknowledgeType type = entry.getValue();
-            run.add(type == null ? GAP : type.id);
-        }
-        if (!run.isEmpty()) {
-            batches.add(batch(first, run));
-        }
-        return List.copyOf(batches);
-    }
-
-    private static AcknowledgementBatch batch(long first, List<Byte> types) {
-        boolean uniform = types.stream().distinct().count() == 1;
-        return new AcknowledgementBatch(first, first + types.size() - 1, uniform ? types.subList(0, 1) : types);
+        return contents.isEmpty();
     }
 
     @Override
     public String toString() {
-        return batches.toString();
+        return contents.batches().toString();
     }
 }

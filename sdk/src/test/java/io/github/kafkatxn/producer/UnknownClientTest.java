@@ -7,13 +7,13 @@ import io.github.kafkatxn.internal.client.ClientVersion;
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
-import io.github.kafkatxn.internal.wire.MissingCapabilityException;
 import io.github.kafkatxn.producer.TransactionListener.OffsetsPath;
 import io.github.kafkatxn.producer.internal.KnownTopicIds;
 import io.github.kafkatxn.share.ShareAcknowledgements;
 import io.github.kafkatxn.share.ShareGroupMetadata;
-import io.github.kafkatxn.share.TransactionalShareConsumer;
 import io.github.kafkatxn.share.internal.ShareAcknowledgementsSender;
+import io.github.kafkatxn.share.internal.consumer.AcknowledgementsAccess;
+import io.github.kafkatxn.share.internal.consumer.ShareConsumerEngine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +25,7 @@ import org.apache.kafka.clients.producer.MockProducer;
 import org.apache.kafka.clients.producer.RoundRobinPartitioner;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 
@@ -68,10 +68,8 @@ class UnknownClientTest {
     /** KafkaProducer has no request for them. */
     @Test
     void shareAcknowledgementsNeedKnownInternals() {
-        try (TransactionalShareConsumer<String, String> consumer = TransactionalShareConsumer.create(
-                Map.of("bootstrap.servers", "localhost:1", "group.id", "group"),
-                new StringDeserializer(),
-                new StringDeserializer())) {
+        try (var consumer =
+                ShareConsumerEngine.ofBytes(Map.of("bootstrap.servers", "localhost:1", "group.id", "group"))) {
             ShareAcknowledgementsSender sender = new ShareAcknowledgementsSender(
                     Optional.empty(),
                     ClientSettings.of(settings().properties()),
@@ -82,10 +80,10 @@ class UnknownClientTest {
                     consumer.acknowledgementsForTransaction().orElseThrow();
 
             assertThatThrownBy(() -> sender.send(
-                            acknowledgements,
+                            AcknowledgementsAccess.contents(acknowledgements),
                             new ShareGroupMetadata("group", "member", 1),
                             Deadline.in(Duration.ofSeconds(1))))
-                    .isInstanceOf(MissingCapabilityException.class)
+                    .isInstanceOf(UnsupportedVersionException.class)
                     .hasMessageContaining("kafka-clients " + ClientVersion.RECOMMENDED);
         }
     }

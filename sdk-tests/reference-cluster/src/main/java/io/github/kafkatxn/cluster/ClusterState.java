@@ -163,19 +163,7 @@ public final class ClusterState {
     }
 
     /**
-     * Reads a range of a partition, also the records of open and aborted transactions.
-     *
-     * @param partition the partition
-     * @param from the first offset
-     * @param to the offset after the last one
-     * @return the records, sorted by offset
-     */
-    public List<TopicRecord> records(TopicPartition partition, long from, long to) {
-        return records(partition, from, to, TopicRecords::text);
-    }
-
-    /**
-     * Reads a range of a partition whose records need not be UTF-8 text.
+     * Reads a range of a partition.
      *
      * @param partition the partition
      * @param from the first offset

@@ -8,12 +8,11 @@ import io.github.kafkatxn.internal.client.RenewingClient;
 import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.wire.BrokerConnections;
-import io.github.kafkatxn.internal.wire.MissingCapabilityException;
 import io.github.kafkatxn.internal.wire.RejectedPartitionsException;
 import io.github.kafkatxn.internal.wire.RetryLoop;
 import io.github.kafkatxn.internal.wire.TransactionalIdentity;
-import io.github.kafkatxn.share.ShareAcknowledgements;
 import io.github.kafkatxn.share.ShareGroupMetadata;
+import io.github.kafkatxn.share.internal.consumer.TakenAcknowledgements;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -107,18 +106,18 @@ public final class ShareAcknowledgementsSender {
      * @param acknowledgements at least one
      * @param member the member that has acquired the records
      * @param deadline when to give up
-     * @throws MissingCapabilityException if the client or the cluster does not support the request; nothing was sent
+     * @throws UnsupportedVersionException if the client or the cluster does not support the request
      * @throws RejectedPartitionsException with the failure of each rejected partition
      * @throws RuntimeException if no broker answered
      */
-    public void send(ShareAcknowledgements acknowledgements, ShareGroupMetadata member, Deadline deadline) {
-        ProducerInternals producer = internals.orElseThrow(() -> new MissingCapabilityException(
+    public void send(TakenAcknowledgements acknowledgements, ShareGroupMetadata member, Deadline deadline) {
+        ProducerInternals producer = internals.orElseThrow(() -> new UnsupportedVersionException(
                 "share acknowledgements in a transaction do not work with this client: use kafka-clients "
                         + ClientVersion.RECOMMENDED));
         if (!producer.isTransactionVersion2()) {
             // With an older version, a late request could become part of the next transaction, which has the same
             // epoch.
-            throw new MissingCapabilityException("share acknowledgements in a transaction (KIP-1289) need"
+            throw new UnsupportedVersionException("share acknowledgements in a transaction (KIP-1289) need"
                     + " transaction.version 2 (KIP-890); the cluster has an older one");
         }
         try {
@@ -135,7 +134,7 @@ public final class ShareAcknowledgementsSender {
             throw new UnsupportedVersionException(
                     "the internals of kafka-clients differ from version " + ClientVersion.RECOMMENDED + ": " + e, e);
         }
-        LOG.debug("{}: sent acknowledgements {} of {}", transactionalId, acknowledgements, member);
+        LOG.debug("{}: sent acknowledgements {} of {}", transactionalId, acknowledgements.batches(), member);
     }
 
     /**

@@ -1,8 +1,8 @@
 package io.github.kafkatxn.share.internal;
 
 import io.github.kafkatxn.internal.wire.TransactionalIdentity;
-import io.github.kafkatxn.share.ShareAcknowledgements.AcknowledgementBatch;
 import io.github.kafkatxn.share.ShareGroupMetadata;
+import io.github.kafkatxn.share.internal.consumer.AcknowledgementBatch;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.nio.ByteBuffer;

@@ -2,13 +2,12 @@ package io.github.kafkatxn.share.internal;
 
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.wire.ErrorCodeExceptions;
-import io.github.kafkatxn.internal.wire.MissingCapabilityException;
 import io.github.kafkatxn.internal.wire.RejectedPartitionsException;
 import io.github.kafkatxn.internal.wire.TransactionalIdentity;
-import io.github.kafkatxn.share.ShareAcknowledgements.AcknowledgementBatch;
 import io.github.kafkatxn.share.ShareGroupMetadata;
 import io.github.kafkatxn.share.internal.ShareAcknowledgementsSender.Connections;
 import io.github.kafkatxn.share.internal.ShareLeaders.Found;
+import io.github.kafkatxn.share.internal.consumer.AcknowledgementBatch;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -148,9 +147,9 @@ final class TxnShareAcknowledgeCall {
         byNode.forEach((node, connection) ->
                 connection.missing().ifPresent(what -> missing.add("node " + node.idString() + " lacks " + what)));
         if (!missing.isEmpty()) {
-            String message = "the cluster cannot include share acknowledgements in a transaction (KIP-1289): "
-                    + String.join("; ", missing);
-            throw sent ? new UnsupportedVersionException(message) : new MissingCapabilityException(message);
+            throw new UnsupportedVersionException(
+                    "the cluster cannot include share acknowledgements in a transaction (KIP-1289): "
+                            + String.join("; ", missing));
         }
     }
 

@@ -7,7 +7,7 @@
  *   <li>Sending it: {@code ShareAcknowledgementsSender}, {@code ShareLeaders}, {@code LeaderConnections},
  *       {@code LeaderConnection}.
  *   <li>Whether the cluster supports it: {@code ShareCapability}.
- *   <li>The library's own access to a consumer: {@code ShareConsumerAccess}.
+ *   <li>The consumer that gives up its acknowledgements: the package {@code consumer}.
  *   <li>The checks of a strict consumer: the package {@code strict}.
  * </ul>
  */

@@ -80,7 +80,7 @@ class UnsupportedClientTest {
                     () -> ShareProcessor.builder("localhost:1", "group")
                             .on(IN, (record, outputs) -> {})
                             .build(),
-                    () -> TransactionalShareConsumer.create(
+                    () -> TransactionalShareConsumer.createStrict(
                             Map.of("group.id", "group"), new StringDeserializer(), new StringDeserializer()))) {
                 try {
                     entry.run();

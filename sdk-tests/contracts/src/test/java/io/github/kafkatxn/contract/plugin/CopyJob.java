@@ -233,7 +233,9 @@ final class CopyJob {
     private void shareConsumer() {
         kafka.configureShareGroup(name);
         consumer.put("group.id", name);
-        try (var client = TransactionalShareConsumer.create(consumer, keyDeserializer.get(), valueDeserializer.get())) {
+        try (var client = TransactionalShareConsumer.createStrict(
+                        consumer, keyDeserializer.get(), valueDeserializer.get())
+                .orElseThrow()) {
             client.subscribe(List.of(in));
             eventually("the record")
                     .pollInSameThread()

@@ -171,7 +171,7 @@ final class ProducerSimulation implements AutoCloseable {
         attempts.add(attempt);
         sendOutputs(attempt, records);
         input.processed(records);
-        if (kind == SimulatedInput.Kind.STRICT_SHARE && faults.oneIn(15)) {
+        if (kind.isShare() && faults.oneIn(15)) {
             // An exception ends the application while its acknowledgements wait in the consumer.
             attempt.transaction.close();
             input.close();

@@ -36,11 +36,10 @@ interface SimulatedInput extends AutoCloseable {
         OFFSETS_BY_ID,
         OFFSETS_BY_NAME,
         TRANSACTION_VERSION_1,
-        SHARE,
-        STRICT_SHARE;
+        SHARE;
 
         boolean isShare() {
-            return this == SHARE || this == STRICT_SHARE;
+            return this == SHARE;
         }
 
         ClusterSettings cluster() {
@@ -60,7 +59,7 @@ interface SimulatedInput extends AutoCloseable {
                 new HashMap<>(Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", ID));
         properties.put("max.poll.records", RECORDS_PER_POLL);
         properties.put("fetch.max.wait.ms", 50);
-        return kind.isShare() ? new Share(properties, kind == Kind.STRICT_SHARE) : new Offsets(properties);
+        return kind.isShare() ? new Share(properties) : new Offsets(properties);
     }
 
     ConsumerRecords<String, String> poll();
@@ -116,17 +115,13 @@ interface SimulatedInput extends AutoCloseable {
 
     final class Share implements SimulatedInput {
         private final TransactionalShareConsumer<String, String> consumer;
-        private final boolean strict;
         private @Nullable ShareAcknowledgements taken;
 
-        Share(Map<String, Object> properties, boolean strict) {
-            this.strict = strict;
+        Share(Map<String, Object> properties) {
             properties.put("share.acquire.mode", "record_limit");
             var strings = new StringDeserializer();
-            consumer = strict
-                    ? retry(() -> TransactionalShareConsumer.createStrict(properties, strings, strings))
-                            .orElseThrow()
-                    : TransactionalShareConsumer.create(properties, strings, strings);
+            consumer = retry(() -> TransactionalShareConsumer.createStrict(properties, strings, strings))
+                    .orElseThrow();
             consumer.subscribe(List.of(IN));
         }
 
@@ -139,10 +134,8 @@ interface SimulatedInput extends AutoCloseable {
         @Override
         public void processed(ConsumerRecords<String, String> records) {
             records.forEach(record -> consumer.acknowledge(record, ACCEPT));
-            if (strict) {
-                assertThatIllegalStateException().isThrownBy(() -> consumer.poll(POLL));
-                assertThatIllegalStateException().isThrownBy(() -> consumer.commitSync(POLL));
-            }
+            assertThatIllegalStateException().isThrownBy(() -> consumer.poll(POLL));
+            assertThatIllegalStateException().isThrownBy(() -> consumer.commitSync(POLL));
         }
 
         @Override

@@ -160,14 +160,17 @@ final class ShareCluster implements AutoCloseable {
                 Map.of(
                         "share.auto.offset.reset",
                         "earliest",
+                        "share.isolation.level",
+                        "read_uncommitted",
                         "share.session.timeout.ms",
                         "600000",
                         "share.record.lock.duration.ms",
                         "30000"));
         Map<String, Object> properties = new HashMap<>(clientProperties());
         properties.put("group.id", group);
-        TransactionalShareConsumer<String, String> consumer =
-                TransactionalShareConsumer.create(properties, new StringDeserializer(), new StringDeserializer());
+        TransactionalShareConsumer<String, String> consumer = retry(() -> TransactionalShareConsumer.createStrict(
+                        properties, new StringDeserializer(), new StringDeserializer()))
+                .orElseThrow();
         consumer.subscribe(List.of("in"));
         return new GroupMember(consumer);
     }

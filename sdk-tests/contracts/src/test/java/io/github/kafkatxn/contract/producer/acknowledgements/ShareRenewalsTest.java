@@ -5,11 +5,11 @@ import static io.github.kafkatxn.contract.producer.acknowledgements.ShareCluster
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import io.github.kafkatxn.result.TxnResult;
 import io.github.kafkatxn.share.ShareAcknowledgements;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
@@ -34,9 +34,13 @@ class ShareRenewalsTest {
             assertThatIllegalStateException().isThrownBy(() -> member.poll(Duration.ofMillis(100)));
             member.consumer().acknowledge(records.get(1), AcknowledgeType.ACCEPT);
 
-            TxnResult<ShareAcknowledgements> taken = member.consumer().acknowledgementsForTransaction();
+            ShareAcknowledgements taken =
+                    member.consumer().acknowledgementsForTransaction().orElseThrow();
 
-            assertThat(taken.isSuccess()).as("%s", taken).isFalse();
+            assertThat(taken.records()).isEqualTo(1);
+            assertThat(member.consumer().commitSync(Duration.ofSeconds(60)).values())
+                    .containsExactly(Optional.empty());
+            assertThat(member.pollRecords(1).records()).containsExactly(records.get(0));
         }
     }
 }

@@ -17,6 +17,8 @@ import io.github.kafkatxn.cluster.internal.wire.TxnShareAcknowledgeData;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.share.ShareAcknowledgements;
 import io.github.kafkatxn.share.ShareGroupMetadata;
+import io.github.kafkatxn.share.internal.consumer.AcknowledgementsAccess;
+import io.github.kafkatxn.share.internal.consumer.ShareConsumerEngine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -196,9 +198,11 @@ class ShareTransactionsTest {
             fixture.clock.advance(Duration.ofSeconds(20));
             batch.acknowledgements().forEach(member.consumer()::takeBack);
             member.consumer().acknowledge(batch.records().get(0), AcknowledgeType.RENEW);
-            assertThat(member.consumer().acknowledgementsForTransaction().error())
-                    .get()
-                    .satisfies(error -> assertThat(error.message()).contains("RENEW"));
+            assertThat(member.consumer()
+                            .acknowledgementsForTransaction()
+                            .orElseThrow()
+                            .records())
+                    .isZero();
             Map<?, Optional<KafkaException>> results = member.consumer().commitSync(Duration.ofSeconds(60));
             assertThat(results.values()).isNotEmpty().allMatch(error -> error.isEmpty());
             batch = member.pollRecords(1);
@@ -227,15 +231,18 @@ class ShareTransactionsTest {
     @Test
     void aPollRevealsTheTopicIdOfItsRecords() {
         try (ShareCluster fixture = new ShareCluster();
-                GroupMember member = fixture.member(GROUP)) {
+                var consumer = ShareConsumerEngine.ofBytes(
+                        Map.of("bootstrap.servers", fixture.cluster.bootstrapServers(), "group.id", GROUP))) {
+            fixture.cluster.configureShareGroup(GROUP);
             fixture.produce(IN, 1);
-            while (member.poll(Duration.ofMillis(100)).isEmpty()) {
-                assertThat(member.consumer().polledPartitions()).isEmpty();
+            consumer.subscribe(List.of("in"));
+            while (consumer.poll(Duration.ofMillis(100)).isEmpty()) {
+                assertThat(consumer.polledPartitions()).isEmpty();
             }
 
             var topics =
                     ShareCluster.get(fixture.admin.describeTopics(List.of("in")).allTopicNames());
-            assertThat(member.consumer().polledPartitions())
+            assertThat(consumer.polledPartitions())
                     .containsExactly(new TopicIdPartition(topics.get("in").topicId(), IN));
         }
     }
@@ -324,7 +331,12 @@ class ShareTransactionsTest {
             assertThat(sent.memberEpoch()).isEqualTo(metadata.memberEpoch()).isPositive();
             assertThat(sent.topics()).singleElement().satisfies(topic -> {
                 assertThat(topic.topicId())
-                        .isEqualTo(all.batches().keySet().iterator().next().topicId());
+                        .isEqualTo(AcknowledgementsAccess.contents(all)
+                                .batches()
+                                .keySet()
+                                .iterator()
+                                .next()
+                                .topicId());
                 // Type 0 is a gap: the marker of the first transaction lies between the records.
                 assertThat(topic.partitions().get(0).batches().get(0).types())
                         .startsWith((byte) 1, (byte) 2, (byte) 0, (byte) 3);

@@ -5,20 +5,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.share.ShareAcknowledgements;
 import io.github.kafkatxn.share.TransactionalShareConsumer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.common.errors.RecordDeserializationException;
 import org.apache.kafka.common.serialization.LongDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The consumer cannot deserialize a record, so the application acknowledges it by its offset. */
-@WithKafka
+@WithKafka(shareVersion = 3)
 @Timeout(180)
 class UnreadableRecordTest {
 
@@ -28,8 +30,14 @@ class UnreadableRecordTest {
         kafka.configureShareGroup("g");
         kafka.produce("in", null, "no long");
         Map<String, Object> properties = Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "g");
-        try (var consumer =
-                TransactionalShareConsumer.create(properties, new LongDeserializer(), new LongDeserializer())) {
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers(kafka.bootstrapServers())
+                .transactionalId("id")
+                .build();
+        try (var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new);
+                var consumer = TransactionalShareConsumer.createStrict(
+                                properties, new LongDeserializer(), new LongDeserializer())
+                        .orElseThrow()) {
             consumer.subscribe(List.of("in"));
             assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(60)))
                     .isInstanceOf(RecordDeserializationException.class);
@@ -39,8 +47,15 @@ class UnreadableRecordTest {
 
             consumer.takeBack(taken);
             consumer.acknowledge("in", 0, 0, AcknowledgeType.REJECT);
+            producer.init().orElseThrow();
+            var transaction = producer.beginTransaction().orElseThrow();
+            transaction
+                    .sendShareAcknowledgementsToTransaction(
+                            consumer.acknowledgementsForTransaction().orElseThrow(),
+                            consumer.shareGroupMetadata().orElseThrow())
+                    .orElseThrow();
+            transaction.commit().orElseThrow();
 
-            assertThat(consumer.commitSync(Duration.ofSeconds(60)).values()).containsExactly(Optional.empty());
             assertThat(taken.records()).isEqualTo(1);
             kafka.awaitLagZero("g");
         }

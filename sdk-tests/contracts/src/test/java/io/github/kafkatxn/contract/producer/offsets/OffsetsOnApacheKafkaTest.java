@@ -15,7 +15,7 @@ import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.share.ShareGroupMetadata;
-import io.github.kafkatxn.share.TestAcknowledgements;
+import io.github.kafkatxn.share.internal.consumer.TestAcknowledgements;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -226,7 +226,7 @@ class OffsetsOnApacheKafkaTest {
                     .orElseThrow();
 
             assertThat(error.message()).contains("lacks the feature kip1289.draft.version");
-            transaction.commit().orElseThrow();
+            transaction.abort().orElseThrow();
         }
     }
 

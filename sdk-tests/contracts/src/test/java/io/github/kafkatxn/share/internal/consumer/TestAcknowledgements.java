@@ -1,6 +1,7 @@
-package io.github.kafkatxn.share;
+package io.github.kafkatxn.share.internal.consumer;
 
 import io.github.kafkatxn.internal.client.ShareConsumerInternals.PartitionAcknowledgements;
+import io.github.kafkatxn.share.ShareAcknowledgements;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -13,12 +14,12 @@ public final class TestAcknowledgements {
 
     /** {@return the acceptance of the record with offset 0} */
     public static ShareAcknowledgements acceptFirstRecord(TopicIdPartition partition) {
-        return new ShareAcknowledgements(
+        return AcknowledgementsAccess.wrap(new TakenAcknowledgements(
                 Map.of(
                         partition,
                         new PartitionAcknowledgements<>(
                                 0, new TreeMap<>(Map.of(0L, AcknowledgeType.ACCEPT)), List.of())),
                 new Acquisitions(),
-                null);
+                null));
     }
 }

@@ -1,9 +1,8 @@
-package io.github.kafkatxn.share;
+package io.github.kafkatxn.share.internal.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.internal.client.ShareConsumerInternals.PartitionAcknowledgements;
-import io.github.kafkatxn.share.ShareAcknowledgements.AcknowledgementBatch;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +15,7 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-class ShareAcknowledgementsTest {
+class TakenAcknowledgementsTest {
     private static final TopicIdPartition PARTITION = new TopicIdPartition(Uuid.ONE_UUID, 0, "t");
 
     @Test
@@ -29,7 +28,7 @@ class ShareAcknowledgementsTest {
         types.put(8L, AcknowledgeType.RELEASE);
         types.put(Long.MAX_VALUE, null);
         ConsumerRecord<String, String> record = new ConsumerRecord<>("t", 0, 3, "", "");
-        ShareAcknowledgements acknowledgements = new ShareAcknowledgements(
+        TakenAcknowledgements acknowledgements = new TakenAcknowledgements(
                 Map.of(PARTITION, new PartitionAcknowledgements<>(1, types, List.of(record))),
                 new Acquisitions(),
                 null);
@@ -47,7 +46,7 @@ class ShareAcknowledgementsTest {
 
     @Test
     void emptyAcknowledgementsContainNoRecords() {
-        ShareAcknowledgements none = new ShareAcknowledgements(Map.of(), new Acquisitions(), null);
+        TakenAcknowledgements none = new TakenAcknowledgements(Map.of(), new Acquisitions(), null);
         assertThat(none.isEmpty()).isTrue();
         assertThat(none.records()).isZero();
     }
@@ -56,7 +55,7 @@ class ShareAcknowledgementsTest {
     void anUnreadableRecordThatArrivesAgainOutdatesItsAcknowledgement() {
         SortedMap<Long, @Nullable AcknowledgeType> types = new TreeMap<>(Map.of(3L, AcknowledgeType.REJECT));
         Acquisitions acquisitions = new Acquisitions();
-        ShareAcknowledgements acknowledgements = new ShareAcknowledgements(
+        TakenAcknowledgements acknowledgements = new TakenAcknowledgements(
                 Map.of(PARTITION, new PartitionAcknowledgements<>(1, types, List.of())), acquisitions, null);
 
         acquisitions.receivedUnreadable("t", 0, 4);

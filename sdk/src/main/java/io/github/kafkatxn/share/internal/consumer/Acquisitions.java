@@ -1,4 +1,4 @@
-package io.github.kafkatxn.share;
+package io.github.kafkatxn.share.internal.consumer;
 
 import io.github.kafkatxn.share.internal.strict.RecordPosition;
 import java.lang.ref.Reference;

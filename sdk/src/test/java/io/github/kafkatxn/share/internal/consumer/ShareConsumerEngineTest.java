@@ -1,4 +1,4 @@
-package io.github.kafkatxn.share;
+package io.github.kafkatxn.share.internal.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,6 +7,8 @@ import io.github.kafkatxn.internal.client.ClientVersion;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
 import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.share.ShareAcknowledgements;
+import io.github.kafkatxn.share.ShareGroupMetadata;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that need no broker. */
-class TransactionalShareConsumerTest {
+class ShareConsumerEngineTest {
 
     @Test
     void onlyTheExplicitAcknowledgementModeIsAllowed() {
@@ -36,7 +38,7 @@ class TransactionalShareConsumerTest {
 
     @Test
     void thisClientCanLimitItsAcquisitions() {
-        try (TransactionalShareConsumer<String, String> consumer = create(Map.of("group.id", "g"))) {
+        try (ShareConsumerEngine<String, String> consumer = create(Map.of("group.id", "g"))) {
             assertThat(consumer.limitAcquisition(1)).isTrue();
             assertThatThrownBy(() -> consumer.limitAcquisition(-1)).hasMessage("records=-1 must be at least 0");
         }
@@ -52,7 +54,7 @@ class TransactionalShareConsumerTest {
 
     @Test
     void theGroupIdIsTrimmedAsByTheClient() {
-        try (TransactionalShareConsumer<String, String> consumer = create(Map.of("group.id", " workers "))) {
+        try (ShareConsumerEngine<String, String> consumer = create(Map.of("group.id", " workers "))) {
             assertThat(consumer.shareGroupMetadata().orElseThrow().groupId()).isEqualTo("workers");
         }
     }
@@ -60,7 +62,7 @@ class TransactionalShareConsumerTest {
     @Test
     void theGroupIdMayComeFromAConfigProvider(@TempDir Path folder) throws IOException {
         Path file = Files.writeString(folder.resolve("kafka.properties"), "group=workers");
-        try (TransactionalShareConsumer<String, String> consumer = create(Map.of(
+        try (ShareConsumerEngine<String, String> consumer = create(Map.of(
                 "config.providers",
                 "file",
                 "config.providers.file.class",
@@ -73,7 +75,7 @@ class TransactionalShareConsumerTest {
 
     @Test
     void theInternalsOfThisKafkaClientsVersionAreKnown() {
-        try (TransactionalShareConsumer<String, String> consumer = create(Map.of("group.id", "g"))) {
+        try (ShareConsumerEngine<String, String> consumer = create(Map.of("group.id", "g"))) {
             ShareGroupMetadata member = consumer.shareGroupMetadata().orElseThrow();
             assertThat(member.groupId()).isEqualTo("g");
             assertThat(member.memberId()).isNotEmpty();
@@ -83,11 +85,11 @@ class TransactionalShareConsumerTest {
         }
     }
 
-    /** The consumer still works outside of transactions. */
+    /** A processor with a ledger still works, because it acknowledges outside of transactions. */
     @Test
     void withAnotherClientTransactionsFailAndNameTheClient() {
         MockShareConsumer<String, String> client = new MockShareConsumer<>();
-        TransactionalShareConsumer<String, String> consumer = new TransactionalShareConsumer<>("g", client, false);
+        ShareConsumerEngine<String, String> consumer = new ShareConsumerEngine<>("g", client);
         consumer.subscribe(List.of("t"));
         client.addRecord(new ConsumerRecord<>("t", 0, 7, "", "value"));
         ConsumerRecord<String, String> record =
@@ -103,7 +105,7 @@ class TransactionalShareConsumerTest {
     @Test
     void aRecordThatArrivesAgainAfterAFailedRenewalCannotBeAcknowledgedTwice() {
         MockShareConsumer<String, String> client = new MockShareConsumer<>();
-        TransactionalShareConsumer<String, String> consumer = new TransactionalShareConsumer<>("g", client, false);
+        ShareConsumerEngine<String, String> consumer = new ShareConsumerEngine<>("g", client);
         consumer.subscribe(List.of("t"));
         ConsumerRecord<String, String> first = new ConsumerRecord<>("t", 0, 7, "", "value");
         ConsumerRecord<String, String> second = new ConsumerRecord<>("t", 0, 7, "", "value");
@@ -128,8 +130,8 @@ class TransactionalShareConsumerTest {
 
     @Test
     void takeBackRejectsAcknowledgementsOfAnotherConsumer() {
-        try (TransactionalShareConsumer<String, String> consumer = create(Map.of("group.id", "g"));
-                TransactionalShareConsumer<String, String> other = create(Map.of("group.id", "g"))) {
+        try (ShareConsumerEngine<String, String> consumer = create(Map.of("group.id", "g"));
+                ShareConsumerEngine<String, String> other = create(Map.of("group.id", "g"))) {
             ShareAcknowledgements acknowledgements =
                     consumer.acknowledgementsForTransaction().orElseThrow();
             consumer.takeBack(acknowledgements);
@@ -137,9 +139,10 @@ class TransactionalShareConsumerTest {
         }
     }
 
-    private static TransactionalShareConsumer<String, String> create(Map<String, Object> more) {
+    private static ShareConsumerEngine<String, String> create(Map<String, Object> more) {
         Map<String, Object> properties = new HashMap<>(more);
         properties.put("bootstrap.servers", "localhost:1");
-        return TransactionalShareConsumer.create(properties, new StringDeserializer(), new StringDeserializer());
+        return ShareConsumerEngine.create(
+                ShareConsumerSettings.of(properties), new StringDeserializer(), new StringDeserializer());
     }
 }
