@@ -105,7 +105,11 @@ class EndpointRequestsTest {
             assertRefused("kafkatxn/payments", "{}", "action");
             assertRefused("kafkatxn/other", "{'action':'pause'}", "other");
             assertRefused(LETTERS, "{'action':'discard','all':true,'dryRun':'yes'}", "dryRun=yes");
+            assertRefused(LETTERS, "{'action':'discard','ids':null,'all':null}", "fields all, ids are null");
             for (String action : List.of("replay", "discard")) {
+                assertRefused(LETTERS, "{'action':'" + action + "','all':true,'dryRun':null}", "dryRun is null");
+                assertRefused(
+                        LETTERS, "{'action':'" + action + "','inputTopic':'orders','before':null}", "before is null");
                 assertThat(ok(send(LETTERS, "{'action':'" + action + "','all':true,'dryRun':true}"))
                                 .toString())
                         .contains("\"count\":1", "\"dryRun\":true");
@@ -118,9 +122,6 @@ class EndpointRequestsTest {
                 assertThat(ok(send(path + "?exeption=F", null)).toString())
                         .contains("\"ignored\":{\"exeption\":\"unknown\"}");
             }
-            assertThat(ok(send(LETTERS, "{'action':'discard','inputTopic':'orders','before':null,'dryRun':true}"))
-                            .toString())
-                    .contains("\"count\":1", "\"ignored\":{\"before\":\"null\"}");
             assertThat(ok(send(LETTERS + "?exception=E", null)).get("ignored")).isEmpty();
 
             assertThat(send("loggers/a", "{'unknown':'x'}").statusCode()).isEqualTo(204);

@@ -28,10 +28,9 @@ import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
  * Shows and changes the dead letters of the processors. It is read-only until the application grants more access. It is
  * separate from {@link ProcessorsEndpoint}, because it shows the contents of records, and a discard cannot be undone.
  *
- * <p>A {@code POST} with an unknown field changes nothing, and the response names the field. But a {@code GET} ignores
- * an unknown parameter, and a {@code POST} ignores a field that is {@code null}. The response then names each of them,
- * as in <code>"ignored": {"exeption": "unknown", "before": "null"}</code>. If the response is an array, each of its
- * dead letters has this field.
+ * <p>A {@code POST} with a field that is unknown or {@code null} changes nothing, and the response names the field. But
+ * a {@code GET} ignores an unknown parameter. The response then names it, as in <code>"ignored": {"exeption":
+ * "unknown"}</code>. If the response is an array, each of its dead letters has this field.
  *
  * <p>A form on another site could send a {@code POST} through the browser of an operator, but not one with a JSON
  * content type. So a {@code POST} to {@code deadletters} or {@code kafkatxn} that has the header {@code Origin} needs

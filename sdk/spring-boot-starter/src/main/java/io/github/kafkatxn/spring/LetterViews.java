@@ -59,7 +59,7 @@ final class LetterViews {
             List<LetterHint> hints,
             Map<String, String> ignored) {}
 
-    /** The result of a replay or a discard. */
+    /** The result of a replay or a discard. Scripts may read {@code ignored}, which is always empty. */
     record Change(
             long count, LetterProblems problems, List<LetterHint> hints, boolean dryRun, Map<String, String> ignored) {}
 
@@ -80,9 +80,6 @@ final class LetterViews {
                     counts.byInputTopic(),
                     counts.hints(),
                     ignored);
-        }
-        if (answer instanceof Change change) {
-            return new Change(change.count(), change.problems(), change.hints(), change.dryRun(), ignored);
         }
         if (answer instanceof List<?> letters) {
             return letters.stream().map(letter -> withIgnored(letter, ignored)).toList();

@@ -18,9 +18,9 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
 
 /**
- * Refuses a write request to one endpoint if it has an unknown field. Actuator would ignore the field, so a misspelt
+ * Refuses a write request to one endpoint if a field is unknown or null. Actuator would ignore the field, so a misspelt
  * filter would select more letters. Also puts the reason of each refusal into the response, which Spring Boot omits. An
- * answer about dead letters names the parameters that had no effect: unknown ones of a read request, and null ones.
+ * answer to a read request for dead letters names its unknown parameters.
  *
  * @param id the endpoint
  * @param route the route that takes fields, for a request that has reached one without any
@@ -45,8 +45,8 @@ record StrictRequests(EndpointId id, String route) implements OperationInvokerAd
         return context -> {
             try {
                 requireKnownFields(context, parameters);
-                refuseNullTopic(context);
-                return withIgnored(invoker.invoke(context), context, parameters);
+                requireValues(context);
+                return invoker.invoke(context);
             } catch (InvalidEndpointRequestException e) {
                 if (!context.canResolve(WebServerNamespace.class)) {
                     throw e; // JMX passes the message on.
@@ -63,11 +63,6 @@ record StrictRequests(EndpointId id, String route) implements OperationInvokerAd
             return result;
         }
         Map<String, String> ignored = new TreeMap<>();
-        context.getArguments().forEach((name, value) -> {
-            if (value == null) {
-                ignored.put(name, "null");
-            }
-        });
         unknownFields(context, parameters).forEach(name -> ignored.put(name, "unknown"));
         Object body = response.getBody();
         return body == null
@@ -84,13 +79,21 @@ record StrictRequests(EndpointId id, String route) implements OperationInvokerAd
                 .toList();
     }
 
-    /** A script with an unset variable would otherwise pause or resume the whole processor. */
-    private void refuseNullTopic(InvocationContext context) {
-        Map<String, Object> fields = context.getArguments();
-        if (id.equals(EndpointId.of(ProcessorsEndpoint.ID))
-                && fields.containsKey("topic")
-                && fields.get("topic") == null) {
-            String message = "the field topic is null, so nothing was changed. For the whole processor, omit the field";
+    /**
+     * A script with an unset variable sends null. Without its field, a dry run would discard letters, a filter would
+     * select more of them, and the pause of a topic would pause the whole processor.
+     */
+    private static void requireValues(InvocationContext context) {
+        List<String> empty = context.getArguments().entrySet().stream()
+                .filter(field -> field.getValue() == null)
+                .map(Map.Entry::getKey)
+                .sorted()
+                .toList();
+        if (!empty.isEmpty()) {
+            String message = (empty.size() == 1
+                            ? "the field " + empty.get(0) + " is"
+                            : "the fields " + String.join(", ", empty) + " are")
+                    + " null, so nothing was changed. Give each field a value, or omit it";
             throw new InvalidEndpointRequestException(message, message);
         }
     }
