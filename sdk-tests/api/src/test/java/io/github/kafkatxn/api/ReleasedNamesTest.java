@@ -73,6 +73,7 @@ class ReleasedNamesTest {
                 "--server.port=0",
                 "--logging.level.root=warn",
                 "--spring.application.name=shop",
+                "--kafka-txn.processors.payments.group-id=shop.payments",
                 "--spring.kafka.bootstrap-servers=" + kafka.bootstrapServers(),
                 "--kafka-txn.jdbc.create-tables=true",
                 "--kafka-txn.outbox.name=shop",

@@ -7,7 +7,9 @@ import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ShareProcessor;
+import io.github.kafkatxn.processor.internal.ProcessorAccess;
 import io.github.kafkatxn.processor.internal.preflight.RenamedGroupCheck;
+import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.result.PreflightProblem;
 import io.github.kafkatxn.spring.FailureProperties.Letters;
 import io.github.kafkatxn.spring.ProcessorStatus.State;
@@ -140,6 +142,15 @@ public final class ManagedProcessor {
      */
     public List<PreflightProblem> preflight() {
         return ContextClassLoader.with(classLoader, () -> preflight(currentOrUnstarted()));
+    }
+
+    ProcessorProperties properties() {
+        return properties;
+    }
+
+    /** {@return the settings from all four sources} Calls the definition if the processor has never started. */
+    Settings settings() {
+        return ContextClassLoader.with(classLoader, () -> ProcessorAccess.settings(currentOrUnstarted()));
     }
 
     /** A processor that was never started has nothing to close. */

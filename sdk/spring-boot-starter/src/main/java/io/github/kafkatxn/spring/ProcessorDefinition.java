@@ -13,11 +13,8 @@ import io.github.kafkatxn.processor.ProcessorBuilder;
  * }
  * </pre>
  *
- * <p>Set {@code group-id}; otherwise the first start logs a warning. The default group id is
- * {@code <spring.application.name>.<bean>}. Without that property, it begins with the full name of the
- * {@code @SpringBootApplication} class. A new group processes all records again, or skips them if its offset reset is
- * {@code latest}. So set {@code kafka-txn.processors.<bean>.group-id} to the old id before you change one of these
- * names.
+ * <p>Each processor needs the property {@code kafka-txn.processors.<bean>.group-id}. Do not change it: a new group
+ * processes all records again, or skips them if its offset reset is {@code latest}.
  *
  * <p>With a {@code JdbcTransform}, the starter detects such a change. The start fails if the group has no positions for
  * a topic, but a group {@code <application>.*} or {@code *.<bean>} has, and no processor of the application uses that

@@ -62,7 +62,7 @@ final class ProcessorFactory {
     private ProcessorBuilder<?> connectedBuilder(String name, ProcessorProperties properties) {
         Map<String, Object> consumer = clients.consumer(name, properties.shareGroup());
         String servers = String.valueOf(consumer.get(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG));
-        String groupId = Objects.requireNonNullElseGet(properties.groupId(), () -> groupIds.defaultFor(name));
+        String groupId = Objects.requireNonNull(properties.groupId());
         ProcessorBuilder<?> builder = properties.shareGroup()
                 ? ShareProcessor.builder(servers, groupId)
                 : ExactlyOnceProcessor.builder(servers, groupId);

@@ -20,8 +20,7 @@ import org.springframework.boot.convert.DurationUnit;
  * The properties {@code kafka-txn.processors.<bean>.*}. If a property is not set, the value of the
  * {@link ProcessorDefinition} or the default of {@link ProcessorBuilder} applies.
  *
- * @param groupId Id of the group, and prefix of the transactional ids. Defaults to spring.application.name, a dot, and
- *     the name of the bean.
+ * @param groupId Id of the group, and prefix of the transactional ids. Required.
  * @param shareGroup Whether to read as a member of a share group instead of a consumer group.
  * @param autoStartup Whether the processor starts with the application context.
  * @param outputTopics Topics to which the transforms send. Only the preflight check uses them.

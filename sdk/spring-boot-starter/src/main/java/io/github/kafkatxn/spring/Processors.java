@@ -64,7 +64,7 @@ public final class Processors implements SmartLifecycle {
         definitions.forEach((name, definition) -> {
             ProcessorProperties own = binder(context.getEnvironment(), name)
                     .bindOrCreate(prefix(name), Bindable.of(ProcessorProperties.class), null);
-            factory.groupIds().add(name, own);
+            factory.groupIds().add(name, groupIdProperty(name), own.groupId());
             if (isRunBy(context.getParent(), name)) {
                 if (context.containsLocalBean(name)) {
                     throw new IllegalArgumentException(
@@ -73,9 +73,7 @@ public final class Processors implements SmartLifecycle {
                 }
                 return;
             }
-            String other = own.groupId() == null || own.instance() == null
-                    ? null
-                    : instances.put(List.of(own.groupId(), own.instance()), name);
+            String other = own.instance() == null ? null : instances.put(List.of(own.groupId(), own.instance()), name);
             if (other != null) {
                 throw new IllegalArgumentException("the processors " + other + " and " + name + " have group-id="
                         + own.groupId() + " and instance=" + own.instance() + ", so they would fence each other."
@@ -83,6 +81,11 @@ public final class Processors implements SmartLifecycle {
             }
             all.put(name, new ManagedProcessor(name, definition, own, factory));
         });
+    }
+
+    /** A name such as {@code shop.Payments}, which Spring gives a nested class, is no part of a property. */
+    private static String groupIdProperty(String name) {
+        return (name.matches("[\\w-]+") ? "kafka-txn.processors." + name : prefix(name)) + ".group-id";
     }
 
     /** A child context also sees the definitions of its ancestors, which may have the starter too. */
@@ -143,6 +146,7 @@ public final class Processors implements SmartLifecycle {
      */
     @Override
     public void start() {
+        SharedInputs.refuse(all);
         try {
             forAll(ManagedProcessor::contextStarted).join();
             running = true;

@@ -26,7 +26,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration;
 import org.springframework.boot.kafka.autoconfigure.KafkaConnectionDetails;
@@ -168,32 +167,6 @@ class ConfigurationTest {
     }
 
     @Test
-    void theGroupOfListenersRequiresAnExplicitGroupId() {
-        assertFails(application(PAY).withPropertyValues("spring.kafka.consumer.group-id=shop"), "group-id is required");
-    }
-
-    @Test
-    void theIdOfAKafkaStreamsApplicationRequiresAnExplicitGroupId() {
-        assertFails(application(PAY).withPropertyValues("spring.kafka.streams.application-id=old"), "to old if");
-    }
-
-    @Test
-    @WithKafka
-    void withoutAnApplicationNameTheGroupIsNamedAfterTheApplicationClass(ReferenceCluster kafka) {
-        var unnamed = application(kafka, PAY)
-                .withPropertyValues("spring.application.name=", "spring.kafka.consumer.group-id=");
-        assertFails(unnamed, "group-id is required, because spring.application.name is not set");
-
-        unnamed.withUserConfiguration(Unnamed.class).run(context -> {
-            kafka.produce("orders", "a", "1");
-            kafka.awaitLagZero(Unnamed.class.getName() + ".payments");
-        });
-    }
-
-    @SpringBootConfiguration
-    static class Unnamed {}
-
-    @Test
     void propertiesOverrideTheDefinitionAndCustomizersOverrideBoth() {
         var application = application(processor -> PAY.define(processor.lanes(-1)));
         assertFails(application, "lanes=-1");
@@ -221,7 +194,7 @@ class ConfigurationTest {
                 application(PAY)
                         .withBean("cardPayments", ProcessorDefinition.class, () -> PAY)
                         .withPropertyValues(
-                                PREFIX + "auto-startup=false", "kafka-txn.processors.card-payments.max-attempts=2")
+                                PREFIX + "auto-startup=false", "kafka-txn.processors.card-payments.group-id=cards")
                         .withInitializer(context ->
                                 context.getEnvironment().getPropertySources().addFirst(source)),
                 "cardPayments: lanes=0");

@@ -55,6 +55,7 @@ class DatabaseTest {
         kafka.createTopics("orders", "payments", "orders-dead");
         withJpa()
                 .withUserConfiguration(application, Accounts.class)
+                .withPropertyValues("kafka-txn.processors.payments.group-id=shop.payments")
                 .withPropertyValues(
                         "spring.kafka.bootstrap-servers=" + kafka.bootstrapServers(),
                         "spring.datasource.hikari.auto-commit=false",

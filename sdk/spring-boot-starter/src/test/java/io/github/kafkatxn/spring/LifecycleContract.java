@@ -276,16 +276,6 @@ abstract class LifecycleContract {
     }
 
     @Test
-    void twoApplicationsWithTheSameBeanNameEachReadAllRecords() throws Exception {
-        shop.produce(shop.orders, "1");
-
-        shop.application(shop.pay).run(context -> shop.awaitValues(shop.payments, "paid 1"));
-        shop.application(shop.pay)
-                .withPropertyValues("spring.application.name=other-" + shop.name)
-                .run(context -> shop.awaitValues(shop.payments, "paid 1", "paid 1"));
-    }
-
-    @Test
     @Tag("client-side")
     void outageExceptionsKeepThePredicateOfTheDefinition() {
         ProcessorDefinition closed = failsWhile(new AtomicBoolean(true), new IllegalStateException("closed"));

@@ -99,26 +99,6 @@ class PropertySpellingTest {
     }
 
     @Test
-    void aMissingGroupIdIsReportedOnceWithTheLineThatKeepsTheGroup(ReferenceCluster kafka, CapturedOutput log) {
-        ApplicationContextRunner application = application(kafka, PAY);
-        String line = PREFIX + "group-id=shop.payments";
-        kafka.produce("orders", "a", "1");
-
-        application.run(context -> {
-            kafka.awaitLagZero("shop.payments", "orders");
-            payments(context).restart();
-        });
-        application.withPropertyValues(line).run(context -> assertThat(context).hasNotFailed());
-
-        assertThat(log.getAll().lines())
-                .filteredOn(logged -> logged.contains("group-id is not set"))
-                .singleElement()
-                .asString()
-                .contains("@KafkaListener")
-                .endsWith(line);
-    }
-
-    @Test
     void aListOfTopicsMayEndWithAComma(ReferenceCluster kafka) {
         application(kafka, PAY)
                 .withPropertyValues(PREFIX + "output-topics=payments, receipts,")

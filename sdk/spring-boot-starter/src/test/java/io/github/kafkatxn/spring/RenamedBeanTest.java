@@ -105,7 +105,9 @@ class RenamedBeanTest {
                     (connection, order, outputs) ->
                             jdbc.update("INSERT INTO booked VALUES (?)", bean + " " + order.value()));
             runner = runner.withBean(bean, ProcessorDefinition.class, () -> processor -> processor.on(ORDERS, book))
-                    .withPropertyValues("kafka-txn.processors." + bean + ".preflight-timeout=60s");
+                    .withPropertyValues(
+                            "kafka-txn.processors." + bean + ".preflight-timeout=60s",
+                            "kafka-txn.processors." + bean + ".group-id=" + name + "." + bean);
         }
         return runner;
     }

@@ -61,7 +61,7 @@ class SettingsFailureAnalyzerTest {
     private static void assertStartFails(ProcessorDefinition payments, String... properties) {
         var application = new SpringApplicationBuilder(Shop.class)
                 .web(WebApplicationType.NONE)
-                .properties("spring.application.name=shop")
+                .properties("kafka-txn.processors.payments.group-id=payments")
                 .properties(properties)
                 .initializers((GenericApplicationContext context) ->
                         context.registerBean("payments", ProcessorDefinition.class, () -> payments));

@@ -34,6 +34,7 @@ final class TestApplications {
                 .withBean("payments", ProcessorDefinition.class, () -> payments)
                 .withPropertyValues(
                         "spring.application.name=shop",
+                        "kafka-txn.processors.payments.group-id=${spring.application.name}.payments",
                         "kafka-txn.processors.payments.preflight-timeout=60s",
                         "spring.kafka.consumer.fetch-max-wait=20ms");
     }

@@ -70,6 +70,7 @@ final class WebShop {
         return application
                 .properties(
                         "spring.application.name=shop",
+                        "kafka-txn.processors.payments.group-id=shop.payments",
                         "spring.main.banner-mode=off",
                         "spring.kafka.bootstrap-servers=" + kafka.bootstrapServers(),
                         "spring.kafka.consumer.fetch-max-wait=20ms",
