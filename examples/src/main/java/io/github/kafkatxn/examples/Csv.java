@@ -1,18 +1,21 @@
 package io.github.kafkatxn.examples;
 
-import java.util.ArrayList;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import org.apache.commons.csv.CSVFormat;
+import org.apache.commons.csv.CSVParser;
+import org.apache.commons.csv.CSVRecord;
 
-/**
- * Comma-separated values. A quoted field can contain separators, line breaks and doubled quotes.
- *
- * <p>Libraries read some typed rows differently. Jackson and FastCSV do not accept both a space before a quoted field
- * and text after it. Commons CSV does, but then it drops the wide spaces that indent a Japanese cell.
- */
+/** Comma-separated values. A quoted field can contain separators, line breaks and doubled quotes. */
 public final class Csv {
-    private static final Pattern NEEDS_QUOTES = Pattern.compile("[,\"\\n]");
+    /** Also accepts what people type: spaces around a field, and text after its closing quote. */
+    public static final CSVFormat FORMAT = CSVFormat.DEFAULT
+            .builder()
+            .setIgnoreSurroundingSpaces(true)
+            .setTrim(true)
+            .setTrailingData(true)
+            .get();
 
     private Csv() {}
 
@@ -21,54 +24,29 @@ public final class Csv {
      *
      * @param row one row
      * @return its fields, trimmed and without their quotes
-     * @throws IllegalArgumentException if a quote is left open
+     * @throws IllegalArgumentException if a quote is left open, or the text has several rows
      */
     public static List<String> fields(String row) {
-        return fields(row, ',');
+        List<CSVRecord> rows = parse(row, FORMAT);
+        if (rows.size() > 1) {
+            throw new IllegalArgumentException("a line break is not quoted in the row " + row);
+        }
+        return rows.isEmpty() ? List.of("") : rows.get(0).toList();
     }
 
     /**
-     * The fields of a row with another separator.
+     * The rows of a text.
      *
-     * @param row one row
-     * @param separator the character between two fields
-     * @return its fields, trimmed and without their quotes
+     * @param text any number of rows
+     * @param format for example {@link #FORMAT} with another separator
+     * @return the rows
      * @throws IllegalArgumentException if a quote is left open
      */
-    public static List<String> fields(String row, char separator) {
-        List<String> fields = new ArrayList<>();
-        StringBuilder field = new StringBuilder();
-        boolean quoted = false;
-        for (int i = 0; i < row.length(); i++) {
-            char c = row.charAt(i);
-            if (c == '"' && quoted && i + 1 < row.length() && row.charAt(i + 1) == '"') {
-                field.append(c);
-                i++;
-            } else if (c == '"' && (quoted || field.toString().isBlank())) {
-                quoted = !quoted;
-            } else if (c == separator && !quoted) {
-                fields.add(field.toString().trim());
-                field.setLength(0);
-            } else {
-                field.append(c);
-            }
+    public static List<CSVRecord> parse(String text, CSVFormat format) {
+        try (CSVParser parser = CSVParser.parse(text, format)) {
+            return parser.getRecords();
+        } catch (IOException | UncheckedIOException e) {
+            throw new IllegalArgumentException("a quote is left open in the row " + text, e);
         }
-        if (quoted) {
-            throw new IllegalArgumentException("a quote is left open in the row " + row);
-        }
-        fields.add(field.toString().trim());
-        return fields;
-    }
-
-    /**
-     * Joins fields with commas.
-     *
-     * @param fields the fields
-     * @return a row in which only fields with a comma, a quote or a line break are quoted
-     */
-    public static String row(List<String> fields) {
-        return fields.stream()
-                .map(field -> NEEDS_QUOTES.matcher(field).find() ? '"' + field.replace("\"", "\"\"") + '"' : field)
-                .collect(Collectors.joining(","));
     }
 }

@@ -53,7 +53,6 @@ public final class Main {
             out.println();
             out.println("Now a whole application: instances and a broker fail, and each row must come out once.");
         }
-        rows.notes().forEach(note -> err.println("NOTE: " + note));
         return new Demo(arguments, rows, out, err).run();
     }
 }

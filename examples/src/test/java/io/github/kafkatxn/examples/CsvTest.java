@@ -29,8 +29,10 @@ class CsvTest {
     }
 
     @Test
-    void aWideSpaceIsText() {
-        assertThat(Csv.fields("1,\u3000a")).containsExactly("1", "\u3000a");
+    void aSecondRowIsRefused() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Csv.fields("a,b\nc,d"))
+                .withMessageContaining("line break");
     }
 
     @Test

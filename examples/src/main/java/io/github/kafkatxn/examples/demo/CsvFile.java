@@ -1,43 +1,46 @@
 package io.github.kafkatxn.examples.demo;
 
 import io.github.kafkatxn.examples.Csv;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.commons.csv.CSVFormat;
+import org.apache.commons.csv.CSVRecord;
 
-/** Finds the separator and the columns of a CSV file, and converts its rows to comma-separated ones. */
+/** Chooses the separator of a CSV file, checks its columns, and converts its rows to comma-separated ones. */
 final class CsvFile {
-    private static final List<Character> SEPARATORS = List.of(',', ';', '\t', '|');
+    private final String text;
+    private final CSVFormat format;
+    private final List<CSVRecord> withEmptyRows;
+    private final List<CSVRecord> rows;
 
-    private static final int MOST_NOTES = 10;
+    /** The most frequent number of fields. */
+    private final int width;
 
-    /** Excel's way to name the separator. */
-    private static final Pattern DECLARATION = Pattern.compile("sep=(.)", Pattern.CASE_INSENSITIVE);
+    /** The number of rows that the separator splits into that many fields. */
+    private final long splitRows;
 
-    private static final Pattern EMPTY_ROW = Pattern.compile("[\\s,;|\"]*");
-
-    /** The rest of a quoted field, with its closing quote. */
-    private static final Pattern END_OF_FIELD = Pattern.compile("(?:[^\"]++|\"\")*+\" *+");
-
-    /** One row. It covers several lines if a quoted field has a line break; {@code number} is the first one. */
-    private record Line(int number, String text) {}
-
-    /** With this separator, the most frequent number of fields is {@code width}, and {@code lines} lines have it. */
-    private record Shape(char separator, int width, long lines) {}
-
-    private final String name;
-    private final List<String> text;
-
-    private CsvFile(String name, List<String> text) {
-        this.name = name;
-        this.text = new ArrayList<>(text);
+    private CsvFile(String text, char separator) {
+        this.text = text;
+        this.format = Csv.FORMAT.builder().setDelimiter(separator).get();
+        // A wrong separator can leave a quote open. With the empty lines, each row has its true position in the text.
+        CSVFormat lenient =
+                format.builder().setLenientEof(true).setIgnoreEmptyLines(false).get();
+        this.withEmptyRows = Csv.parse(text, lenient);
+        this.rows = withEmptyRows.stream()
+                .filter(row -> !row.stream().allMatch(String::isBlank))
+                .toList();
+        var usual =
+                rows.stream().collect(Collectors.groupingBy(CSVRecord::size, Collectors.counting())).entrySet().stream()
+                        .max(Map.Entry.<Integer, Long>comparingByValue().thenComparing(Map.Entry.comparingByKey()))
+                        .orElse(Map.entry(0, 0L));
+        this.width = usual.getKey();
+        this.splitRows = width > 1 ? usual.getValue() : 0;
     }
 
     /**
@@ -45,176 +48,97 @@ final class CsvFile {
      *
      * @throws IllegalArgumentException if the separator or the columns are unclear, or a quote is left open
      */
-    static Rows parse(String name, List<String> text) {
-        return new CsvFile(name, text).rows();
+    static Rows parse(List<String> lines) {
+        String text = String.join("\n", lines);
+        List<CsvFile> readings = Stream.of(',', ';', '\t', '|')
+                .map(separator -> new CsvFile(text, separator))
+                .sorted(Comparator.<CsvFile>comparingLong(file -> -file.splitRows)
+                        .thenComparing(file -> -file.names().size()))
+                .toList();
+        CsvFile best = readings.get(0);
+        CsvFile second = readings.get(1);
+        if (best.splitRows > 0 && best.splitRows == second.splitRows) {
+            throw new IllegalArgumentException(
+                    "both '" + best.format.getDelimiterString() + "' and '" + second.format.getDelimiterString()
+                            + "' could separate the fields. Quote each field that contains one");
+        }
+        best.checkQuotes();
+        return best.toRows();
     }
 
-    private Rows rows() {
-        List<Character> separators = takeSeparators();
-        if (lines(separators.get(0)).size() < 2) {
+    private List<String> names() {
+        return rows.isEmpty() ? List.of() : rows.get(0).toList();
+    }
+
+    /** An open quote would swallow the following rows. So a row of several lines may have no text after a quote. */
+    private void checkQuotes() {
+        CSVFormat strict = format.builder().setTrailingData(false).get();
+        for (int i = 0; i < withEmptyRows.size(); i++) {
+            CSVRecord row = withEmptyRows.get(i);
+            int end = i + 1 < withEmptyRows.size() ? start(withEmptyRows.get(i + 1)) : text.length();
+            String source = text.substring(start(row), end);
+            try {
+                Csv.parse(source, source.lines().count() > 1 ? strict : format);
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException(
+                        line(row) + " leaves a quote open. Close it, and double each quote inside the field", e);
+            }
+        }
+    }
+
+    private Rows toRows() {
+        if (rows.size() < 2) {
             return new Rows(List.of(), List.of());
         }
-        Shape shape = bestShape(separators);
-        List<Line> lines = lines(shape.separator());
-        List<List<String>> table =
-                lines.stream().map(line -> fields(line, shape.separator())).toList();
-        if (table.get(0).size() != shape.width()) {
-            throw unclear("line " + lines.get(0).number() + " does not name the " + shape.width()
-                    + " columns that most lines have. Delete any title above the column names,"
+        if (names().size() != width) {
+            throw new IllegalArgumentException(line(rows.get(0)) + " does not name the " + width
+                    + " columns that most lines have. Delete any line above the column names,"
                     + " and quote each field that contains the separator");
         }
-        table = withoutEmptyLastColumns(table);
-        List<String> columns = table.get(0);
-        checkNames(columns, lines.get(0).number());
-        // The transform does not split the rows of a single column.
-        Function<List<String>, String> join = fields ->
-                columns.size() == 1 ? String.join(String.valueOf(shape.separator()), fields) : Csv.row(fields);
-        return new Rows(columns, table.stream().skip(1).map(join).toList(), notes(lines, table));
-    }
-
-    /** The rows stay in the input, because the guess can be wrong. */
-    private List<String> notes(List<Line> lines, List<List<String>> table) {
-        OddRows odd = new OddRows(table.subList(1, table.size()));
-        List<String> notes = new ArrayList<>();
-        for (int row = 1; row < table.size() && notes.size() < MOST_NOTES; row++) {
-            int number = lines.get(row).number();
-            odd.kind(row - 1)
-                    .ifPresent(kind -> notes.add("line " + number + " of " + name + " looks like a row of " + kind
-                            + ". The demo sends it like any other row; delete it if it is not data"));
-        }
-        return notes;
-    }
-
-    /** Returns the possible separators. Empties the first line if it names one. */
-    private List<Character> takeSeparators() {
-        Line first = lines(',').stream().findFirst().orElse(new Line(0, ""));
-        Matcher declared = DECLARATION.matcher(first.text());
-        if (!declared.matches()) {
-            return SEPARATORS;
-        }
-        text.set(first.number() - 1, "");
-        return List.of(declared.group(1).charAt(0));
-    }
-
-    /** The separator decides where a quoted field can begin, and so where a row ends. */
-    private List<Line> lines(char separator) {
-        List<Line> lines = new ArrayList<>();
-        int first = 0;
-        while (first < text.size()) {
-            int last = lastLine(first, separator);
-            String row = String.join("\n", text.subList(first, last + 1));
-            if (!EMPTY_ROW.matcher(row).matches()) {
-                lines.add(new Line(first + 1, row));
-            }
-            first = last + 1;
-        }
-        return lines;
-    }
-
-    /**
-     * Finds the last line of a row. If a quoted field does not end before a separator or a line end, its quote is a
-     * mistake. The row then keeps only its first line, and does not swallow the following rows.
-     */
-    private int lastLine(int first, char separator) {
-        boolean open = leavesQuoteOpen(text.get(first), separator);
-        for (int last = first + 1; open && last < text.size(); last++) {
-            String line = text.get(last);
-            Matcher end = END_OF_FIELD.matcher(line);
-            if (end.lookingAt()) {
-                if (end.end() < line.length() && line.charAt(end.end()) != separator) {
-                    return first;
-                }
-                if (!leavesQuoteOpen(line.substring(end.end()), separator)) {
-                    return last;
-                }
-            }
-        }
-        return first;
-    }
-
-    private static boolean leavesQuoteOpen(String line, char separator) {
-        return line.contains("\"") && width(line, separator) == 0;
-    }
-
-    private Shape bestShape(List<Character> separators) {
-        List<Shape> shapes = separators.stream()
-                .map(this::shape)
-                .filter(shape -> shape.width() > 1)
-                .sorted(Comparator.comparingLong(Shape::lines).reversed())
+        int used = usedColumns();
+        List<String> columns = names().subList(0, used);
+        checkNames(columns);
+        List<String> lines = rows.stream()
+                .skip(1)
+                .map(row -> row.size() == width ? row.toList().subList(0, used) : row.toList())
+                // The transform does not split the rows of a single column.
+                .map(fields -> used == 1
+                        ? String.join(format.getDelimiterString(), fields)
+                        : CSVFormat.DEFAULT.format(fields.toArray()))
                 .toList();
-        if (shapes.size() > 1 && shapes.get(0).lines() == shapes.get(1).lines()) {
-            char second = shapes.get(1).separator();
-            throw unclear("both '" + shapes.get(0).separator() + "' and '" + second
-                    + "' could separate the fields. To choose one, add a first line such as sep=" + second);
-        }
-        if (!shapes.isEmpty()) {
-            return shapes.get(0);
-        }
-        char separator = separators.stream()
-                .max(Comparator.comparingInt(
-                        candidate -> width(lines(candidate).get(0).text(), candidate)))
-                .orElseThrow();
-        return new Shape(separator, 1, lines(separator).size());
-    }
-
-    private Shape shape(char separator) {
-        Map<Integer, Long> widths = lines(separator).stream()
-                .collect(Collectors.groupingBy(line -> width(line.text(), separator), Collectors.counting()));
-        return widths.entrySet().stream()
-                .map(entry -> new Shape(separator, entry.getKey(), entry.getValue()))
-                .max(Comparator.comparingLong(Shape::lines).thenComparingInt(Shape::width))
-                .orElseThrow();
-    }
-
-    private static int width(String row, char separator) {
-        try {
-            return Csv.fields(row, separator).size();
-        } catch (IllegalArgumentException openQuote) {
-            return 0;
-        }
-    }
-
-    private List<String> fields(Line line, char separator) {
-        try {
-            return Csv.fields(line.text(), separator);
-        } catch (IllegalArgumentException openQuote) {
-            throw unclear(
-                    "line " + line.number() + " leaves a quote open. Close it, and double each quote inside the field");
-        }
+        return new Rows(columns, lines);
     }
 
     /** Spreadsheets add separators for cells that were once used. */
-    private static List<List<String>> withoutEmptyLastColumns(List<List<String>> table) {
-        List<String> names = table.get(0);
-        int width = names.size();
-        while (width > 1 && isEmptyColumn(table, width - 1)) {
-            width--;
-        }
-        int used = width;
-        return table.stream()
-                .map(row -> row.size() == names.size() ? row.subList(0, used) : row)
-                .toList();
+    private int usedColumns() {
+        return IntStream.range(0, width)
+                        .filter(column -> rows.stream()
+                                .anyMatch(row ->
+                                        row.isSet(column) && !row.get(column).isEmpty()))
+                        .max()
+                        .orElse(0)
+                + 1;
     }
 
-    private static boolean isEmptyColumn(List<List<String>> table, int column) {
-        return table.stream()
-                .allMatch(row -> column >= row.size() || row.get(column).isEmpty());
-    }
-
-    private void checkNames(List<String> columns, int line) {
+    private void checkNames(List<String> columns) {
         Set<String> seen = new HashSet<>();
         for (String column : columns) {
             if (column.isEmpty()) {
-                throw unclear("column " + (seen.size() + 1) + " has no name in line " + line
-                        + ". Name it, or delete any title above the column names");
+                throw new IllegalArgumentException("column " + (seen.size() + 1) + " has no name in "
+                        + line(rows.get(0)) + ". Name it, or delete any line above the column names");
             }
             if (!seen.add(column)) {
-                throw unclear("two columns have the name " + column + " in line " + line + ". Rename one");
+                throw new IllegalArgumentException(
+                        "two columns have the name " + column + " in " + line(rows.get(0)) + ". Rename one");
             }
         }
     }
 
-    private IllegalArgumentException unclear(String reason) {
-        return new IllegalArgumentException("--input " + name + " cannot be read: " + reason);
+    private String line(CSVRecord row) {
+        return "line " + (text.substring(0, start(row)).lines().count() + 1);
+    }
+
+    private static int start(CSVRecord row) {
+        return Math.toIntExact(row.getCharacterPosition());
     }
 }

@@ -1,46 +1,39 @@
 package io.github.kafkatxn.examples.demo;
 
+import com.glaforge.i18n.io.SmartEncodingInputStream;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /**
  * The input of the demo.
  *
  * @param columns the names of the fields of a row
  * @param lines the rows
- * @param notes one sentence for each row that does not look like data
  */
-public record Rows(List<String> columns, List<String> lines, List<String> notes) {
+public record Rows(List<String> columns, List<String> lines) {
     private static final String BUNDLED = "/io/github/kafkatxn/examples/wildlife-strikes.csv";
+    private static final Charset WINDOWS_1252 = Charset.forName("windows-1252");
+
+    /** In Windows-1252, a zero shows a binary file, and such a pair of letters shows damaged UTF-8. */
+    private static final Pattern NO_TEXT = Pattern.compile("\\x00|Ã[\\xA0-\\xBF]");
 
     /** Copies the lists. */
     public Rows {
         columns = List.copyOf(columns);
         lines = List.copyOf(lines);
-        notes = List.copyOf(notes);
-    }
-
-    /**
-     * Creates rows without notes.
-     *
-     * @param columns the names of the fields of a row
-     * @param lines the rows
-     */
-    public Rows(List<String> columns, List<String> lines) {
-        this(columns, lines, List.of());
     }
 
     /**
@@ -52,57 +45,47 @@ public record Rows(List<String> columns, List<String> lines, List<String> notes)
      */
     public static Rows read(Optional<Path> input) {
         String name = input.map(Path::toString).orElse(BUNDLED);
+        Rows rows;
         try (InputStream file = input.isPresent()
                 ? Files.newInputStream(input.get())
                 : Objects.requireNonNull(Rows.class.getResourceAsStream(BUNDLED), BUNDLED)) {
-            List<String> text = decode(file.readAllBytes()).lines().toList();
-            Rows rows = name.toLowerCase(Locale.ROOT).endsWith(".csv")
-                    ? CsvFile.parse(name, text)
-                    : new Rows(
-                            List.of("text"),
-                            text.stream().filter(Predicate.not(String::isBlank)).toList());
-            if (rows.lines().isEmpty()) {
-                throw new IllegalArgumentException("--input " + name + " has no rows");
-            }
-            return rows;
-        } catch (IOException e) {
+            rows = parse(name, decode(file.readAllBytes()).lines().toList());
+        } catch (IOException | IllegalArgumentException e) {
             throw unreadable(name, e);
         }
+        if (rows.lines().isEmpty()) {
+            throw new IllegalArgumentException("--input " + name + " has no rows");
+        }
+        return rows;
     }
 
-    /** Reads UTF-16 after its byte order mark, UTF-8, or Windows-1252, in which Excel saves CSV files by default. */
-    private static String decode(byte[] bytes) throws CharacterCodingException {
-        ByteBuffer buffer = ByteBuffer.wrap(bytes);
-        Charset charset = StandardCharsets.UTF_8;
-        if (bytes.length > 1 && (buffer.getChar(0) == 0xFEFF || buffer.getChar(0) == 0xFFFE)) {
-            charset = StandardCharsets.UTF_16;
-        } else if (isWindowsText(bytes)) {
-            charset = Charset.forName("windows-1252");
-        }
-        // A new decoder rejects wrong bytes. The constructor of String would replace them silently.
-        String text = charset.newDecoder().decode(buffer).toString();
-        if (text.lastIndexOf('\0', 1) >= 0) {
-            throw new CharacterCodingException(); // UTF-16 without a byte order mark
-        }
-        return text.startsWith("\uFEFF") ? text.substring(1) : text;
+    private static Rows parse(String name, List<String> lines) {
+        return name.toLowerCase(Locale.ROOT).endsWith(".csv")
+                ? CsvFile.parse(lines)
+                : new Rows(
+                        List.of("text"),
+                        lines.stream().filter(Predicate.not(String::isBlank)).toList());
     }
 
-    /**
-     * In Windows-1252, almost no letter above ASCII is valid UTF-8. So a file in which most of them are valid is
-     * damaged UTF-8. A file with a zero byte is not text.
-     */
-    private static boolean isWindowsText(byte[] bytes) {
-        String utf8 = new String(bytes, StandardCharsets.UTF_8);
-        if (utf8.startsWith("\uFEFF")
-                || utf8.contains("\0")
-                || Arrays.equals(utf8.getBytes(StandardCharsets.UTF_8), bytes)) {
-            return false;
+    /** Reads UTF-8, UTF-16 after its byte order mark, or Windows-1252, in which Excel saves CSV files by default. */
+    private static String decode(byte[] bytes) throws IOException {
+        // The library examines its buffer except for the last six bytes.
+        var in = new SmartEncodingInputStream(new ByteArrayInputStream(bytes), bytes.length + 6, WINDOWS_1252, false);
+        // A new decoder rejects wrong bytes. The library's reader would replace them silently.
+        String text = in.getEncoding()
+                .newDecoder()
+                .decode(ByteBuffer.wrap(in.readAllBytes()))
+                .toString();
+        // UTF-16 without a byte order mark has a zero in its first two bytes.
+        if (text.lastIndexOf('\0', 1) >= 0
+                || (in.getEncoding().equals(WINDOWS_1252)
+                        && NO_TEXT.matcher(text).find())) {
+            throw new CharacterCodingException();
         }
-        long invalid = utf8.chars().filter(c -> c == '\uFFFD').count();
-        return 2 * invalid > utf8.chars().filter(c -> c > 127).count();
+        return text;
     }
 
-    private static IllegalArgumentException unreadable(String name, IOException cause) {
+    private static IllegalArgumentException unreadable(String name, Exception cause) {
         String reason = String.valueOf(cause.getMessage());
         if (cause instanceof NoSuchFileException) {
             reason = "the file does not exist";

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -30,7 +29,6 @@ class RowsTest {
         Rows rows = Rows.read(Optional.empty());
         assertThat(rows.columns()).hasSize(14).startsWith("Airport Name", "Aircraft Make Model");
         assertThat(rows.lines()).hasSize(10_000);
-        assertThat(rows.notes()).isEmpty();
     }
 
     @Test
@@ -47,7 +45,6 @@ class RowsTest {
                 "name;price\r\nnail;1,5\r\nscrew;2\r\n",
                 "name\tprice\nnail\t1,5\nscrew\t2\n",
                 "name|price\nnail|1,5\nscrew|2",
-                "sep=;\nname;price\nnail;1,5\nscrew;2\n",
                 "\n,\nname,price\nnail,\"1,5\"\n,\nscrew,2\n",
                 "name;price;\nnail;1,5;\nscrew;2;\n",
                 "\"name\"; \"price\"\n\"nail\"; \"1,5\"\n\"screw\"; \"2\"\n"
@@ -75,35 +72,16 @@ class RowsTest {
                 .containsExactly("1,2", "\"3,4\"", "5,6,7", "8,9");
     }
 
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            a,Rome,1250.50/b,Oslo,20/Total,,1270.50 | line 4 of | totals
-            a,Rome,1250.50/b,Oslo,20/,,1270.5       | line 4 of | totals
-            a,Rome,1/Subtotal,,1/b,Oslo,20          | line 3 of | totals
-            /,,$/a,Rome,1250.50/b,Oslo,20           | line 3 of | units
-            a,kg,EUR/b,1,2/c,3,4                    | line 2 of | units
-            """)
-    void aRowOfTotalsOrUnitsIsNamedAndKept(String lines, String place, String kind) throws IOException {
-        Rows rows = read("in.csv", "customer,city,amount\n" + lines.replace('/', '\n'));
-        assertThat(rows.notes()).singleElement().asString().contains(place, "in.csv", "row of " + kind);
-        assertThat(rows.lines()).hasSize(3);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"a,Rome,n.a./b,Oslo,1/c,Bern,2", "Total,Paris,1/b,Oslo,2/c,Bern,3", "1,a,5/2,b,6/3,,7"})
-    void unusualDataIsNotNamed(String lines) throws IOException {
-        assertThat(read("in.csv", "customer,city,amount\n" + lines.replace('/', '\n'))
-                        .notes())
-                .isEmpty();
-    }
-
     static Stream<Arguments> unclearFiles() {
         return Stream.of(
                 arguments("Prices\n\na,b\n1,2\n", "line 1 does not name the 2 columns"),
                 arguments("Prices, May\na;b;c\n1;2;3\n", "line 1 does not name the 3 columns"),
                 arguments("Prices,,\na,b,c\n1,2,3\n", "column 2 has no name in line 1"),
+                arguments("a,b\n1,2\n3,\"\n\"x\",y\n4,z\n", "line 3 leaves a quote open"),
                 arguments("a,a\n1,2\n", "two columns have the name a"),
-                arguments("a,b;c\n1,2;3\n", "add a first line such as sep=;"),
+                arguments("a,b;c\n1,2;3\n", "both ',' and ';' could separate"),
+                arguments("sep=;\na;b\n1;2\n", "delete any line above the column names"),
+                arguments("a,b\n\n1,2\n3,\"x", "line 4 leaves a quote open"),
                 arguments("a,b\n1,\"2\n2\"\n3,\"x\n4,y\n", "line 4 leaves a quote open"),
                 arguments("a,b\n1,2\n3,\"x\n4,\"y\"\n5,z\n", "line 3 leaves a quote open"));
     }
@@ -130,11 +108,17 @@ class RowsTest {
                 .withMessageContaining("in.csv has no rows");
     }
 
-    @Test
-    void aFileInWindows1252KeepsItsLetters() throws IOException {
-        Path file = Files.writeString(
-                folder.resolve("in.csv"), "name;price\r\nMüller;5 €\r\n", Charset.forName("windows-1252"));
-        assertThat(Rows.read(Optional.of(file)).lines()).containsExactly("Müller,5 €");
+    /** A statistical detector takes some of these for Greek, Hebrew or Thai, or looks only at the start of the file. */
+    @ParameterizedTest
+    @ValueSource(strings = {"Müller", "5 €", "Größe", "äöü", "§x9", "Tromsø", "é"})
+    void utf8AndWindows1252KeepTheirLetters(String last) throws IOException {
+        for (Charset charset : List.of(StandardCharsets.UTF_8, Charset.forName("windows-1252"))) {
+            Path file = Files.writeString(
+                    folder.resolve("in.csv"),
+                    "id;text\r\n" + "1;the first rows\r\n".repeat(1000) + "2;" + last,
+                    charset);
+            assertThat(Rows.read(Optional.of(file)).lines()).endsWith("2," + last);
+        }
     }
 
     /** Damaged UTF-8, the same after a byte order mark, a workbook, and a byte that Windows-1252 does not have. */
