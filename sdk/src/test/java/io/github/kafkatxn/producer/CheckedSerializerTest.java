@@ -13,7 +13,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 
 class CheckedSerializerTest {
-    private final CheckedSerializer<String> strings = new CheckedSerializer<>(new StringSerializer());
+    private final CheckedSerializer<String> strings = new CheckedSerializer<>(new StringSerializer(), cluster -> {});
 
     @Test
     void serializesValuesAndTombstones() {
@@ -27,10 +27,11 @@ class CheckedSerializerTest {
     void rejectsASerializerThatTurnsAValueIntoATombstone() {
         Serializer<String> lossy = (topic, data) -> null;
 
-        assertThatThrownBy(() -> new CheckedSerializer<>(lossy).serialize("payments", "a"))
+        assertThatThrownBy(() -> new CheckedSerializer<>(lossy, cluster -> {}).serialize("payments", "a"))
                 .isInstanceOf(SerializationException.class)
                 .hasMessageContainingAll("null for a java.lang.String", "payments", "tombstone");
-        assertThatThrownBy(() -> new CheckedSerializer<>(lossy).serialize("payments", new RecordHeaders(), "a"))
+        assertThatThrownBy(() ->
+                        new CheckedSerializer<>(lossy, cluster -> {}).serialize("payments", new RecordHeaders(), "a"))
                 .isInstanceOf(SerializationException.class)
                 .hasMessageContaining("payments");
     }
@@ -49,7 +50,7 @@ class CheckedSerializerTest {
                 calls.add("close");
             }
         };
-        CheckedSerializer<String> checked = new CheckedSerializer<>(serializer);
+        CheckedSerializer<String> checked = new CheckedSerializer<>(serializer, cluster -> {});
 
         checked.configure(Map.of("a", 1), true);
         checked.close();

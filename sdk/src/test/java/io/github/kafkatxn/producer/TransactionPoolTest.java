@@ -211,6 +211,44 @@ class TransactionPoolTest {
     }
 
     @Test
+    void recordBatchesAreSmallUnlessTheApplicationSetsTheirSize() {
+        ProducerSettings own =
+                SETTINGS.toBuilder().property("batch.size", 65_536).build();
+
+        assertThat(SETTINGS.forPool("pool/x", 3).properties()).containsEntry("batch.size", 16_384);
+        assertThat(own.forPool("pool/x", 3).properties()).containsEntry("batch.size", 65_536);
+    }
+
+    @Test
+    void aBatchThatNeedsMoreThanHalfOfTheHeapIsRefusedEvenIfItsCodeContinues() {
+        CollectedBatch<String, String> batch = batchWithHeapOf(128 << 20);
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> fill(batch, 1_000_000, "tiny"))
+                .withMessageContainingAll("half of the heap (64 MiB)", "smaller batches");
+        assertThatIllegalArgumentException().isThrownBy(batch::records);
+    }
+
+    @Test
+    void aBatchMayExceedBufferMemory() {
+        CollectedBatch<String, String> batch = batchWithHeapOf(128 << 20);
+
+        fill(batch, 400, "x".repeat(100_000));
+
+        assertThat(batch.records()).hasSize(400);
+    }
+
+    private static CollectedBatch<String, String> batchWithHeapOf(long bytes) {
+        return new CollectedBatch<>(new StringSerializer(), new StringSerializer(), SETTINGS.hooks, 1 << 20, bytes);
+    }
+
+    private static void fill(CollectedBatch<String, String> batch, int records, String value) {
+        for (int i = 0; i < records; i++) {
+            batch.send(new ProducerRecord<>("out", value));
+        }
+    }
+
+    @Test
     void abandonedTransactionsEndSoonUnlessTheApplicationSetsATimeout() {
         assertThat(SETTINGS.forPool("pool/x", 3).transactionalId()).isEqualTo("pool/x/3");
         assertThat(SETTINGS.forPool("pool/x", 3).transactionTimeout()).isEqualTo(Duration.ofSeconds(10));

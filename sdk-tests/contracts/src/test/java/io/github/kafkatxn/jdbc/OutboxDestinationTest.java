@@ -7,6 +7,7 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.MisroutingProxy;
 import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.EndTxnResponseData;
@@ -52,6 +53,33 @@ class OutboxDestinationTest {
         hiddenCommit.awaitHit();
         stale.awaitHit();
         shop.send(first, List.of("c"));
+
+        assertThat(shop.valuesUntil(shop.payments, "c")).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    void aRelayWhoseAddressLeadsToAnotherClusterStopsAndARestartSendsItsRows(ReferenceCluster kafka) throws Exception {
+        first.close();
+        try (ReferenceCluster other = ReferenceCluster.start();
+                MisroutingProxy proxy = new MisroutingProxy(kafka)) {
+            other.createTopics(shop.payments.name());
+            Outbox moved = shop.outbox(
+                    shop.database,
+                    builder -> builder.property("bootstrap.servers", proxy.address(0))
+                            .property("delivery.timeout.ms", 3_000));
+            shop.send(moved, List.of("b"));
+            shop.awaitEmpty("outbox");
+
+            proxy.advertised().get(0).die();
+            proxy.advertised().get(0).leadTo(other.bootstrapServers());
+            shop.send(moved, List.of("c"));
+            Shop.await(() -> moved.failure().toString().contains("has stopped"));
+
+            assertThat(moved.failure().orElseThrow()).hasMessageContainingAll("instead of", "restart the application");
+            assertThat(other.records(shop.payments.name())).isEmpty();
+            moved.close();
+        }
+        shop.outbox(shop.database);
 
         assertThat(shop.valuesUntil(shop.payments, "c")).containsExactly("a", "b", "c");
     }

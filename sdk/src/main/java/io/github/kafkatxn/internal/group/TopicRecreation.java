@@ -1,7 +1,5 @@
 package io.github.kafkatxn.internal.group;
 
-import io.github.kafkatxn.result.RecreatedTopicException;
-import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -45,17 +43,6 @@ public final class TopicRecreation {
     /** {@return whether two ids are of different topics} A cluster without topic ids reports zero. */
     public static boolean isOther(Uuid one, Uuid other) {
         return !one.equals(other) && !one.equals(Uuid.ZERO_UUID) && !other.equals(Uuid.ZERO_UUID);
-    }
-
-    /**
-     * {@return whether a loop or a processor must replace its producer after this error, although it could abort}
-     *
-     * <p>If the bootstrap address has led a producer to a mirror, each topic has another id there. Only a new producer
-     * returns once the address is right again. The member does not insist on its first cluster id instead, because a
-     * loop must also follow a real migration behind one address.
-     */
-    public static boolean needsNewProducer(TxnError error) {
-        return error.cause() instanceof RecreatedTopicException;
     }
 
     /** {@return the topics to ask about again} */

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.internal.topic;
 
+import io.github.kafkatxn.internal.client.ConsumerInternals;
 import io.github.kafkatxn.internal.client.Polls;
 import io.github.kafkatxn.internal.config.ClientFactory;
 import io.github.kafkatxn.internal.config.ClientSettings;
@@ -99,9 +100,13 @@ public final class RecordSearch implements AutoCloseable {
             Predicate<ConsumerRecord<byte[], byte[]>> wanted) {
         if (kept == null) {
             kept = createConsumer();
+            ConsumerInternals.watchCluster(kept, client.homeCluster());
         }
         try {
-            return read(kept, ranges, timeout, cancelled, wanted);
+            boolean found = read(kept, ranges, timeout, cancelled, wanted);
+            // The records of another cluster prove nothing.
+            client.homeCluster().requireNoDeparture();
+            return found;
         } catch (RuntimeException e) {
             close();
             throw e;

@@ -13,7 +13,6 @@ import java.util.Set;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
-import org.apache.kafka.common.errors.InvalidPidMappingException;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.MetadataRequest;
@@ -103,18 +102,10 @@ final class TopicIds {
             // An existing topic can have an error that concerns only its partitions.
             if (metadata == null || (error != Errors.NONE && metadata.topicId().equals(Uuid.ZERO_UUID))) {
                 found.failures().put(topic, ErrorCodeExceptions.of(error, topic));
-            } else if (cache.isOtherCluster(response.clusterId())) {
-                found.failures().put(topic, inOtherCluster(response.clusterId()));
             } else {
                 store(topic, metadata.topicId(), found);
             }
         }
-    }
-
-    /** The other cluster does not know the transaction. Its topic ids differ, but its topics are not recreated. */
-    private static ApiException inOtherCluster(String clusterId) {
-        return new InvalidPidMappingException(
-                "bootstrap.servers has led the producer to another cluster during its transaction: " + clusterId);
     }
 
     private void store(String topic, Uuid id, Found found) {

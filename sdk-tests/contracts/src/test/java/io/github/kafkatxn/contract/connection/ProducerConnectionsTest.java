@@ -8,7 +8,6 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
-import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.MisroutingProxy;
 import io.github.kafkatxn.internal.client.ProducerInternals;
 import io.github.kafkatxn.internal.client.ProducerMetadata;
@@ -73,23 +72,6 @@ class ProducerConnectionsTest {
             return assertThat(Thread.currentThread().getContextClassLoader())
                     .isSameAs(ClassLoader.getPlatformClassLoader());
         });
-    }
-
-    @Test
-    void aNewProducerInAnotherClusterWarnsOnce(ReferenceCluster cluster) throws IOException {
-        try (var proxy = new MisroutingProxy(cluster);
-                var other = ReferenceCluster.start();
-                var log = new CapturedLog();
-                var first = producer(proxy.address(0))) {
-            first.init().orElseThrow().beginTransaction().orElseThrow().close();
-            proxy.advertised().get(0).leadTo(other.bootstrapServers());
-            try (var second = first.recreate().orElseThrow()) {
-                second.beginTransaction().orElseThrow().close();
-                second.beginTransaction().orElseThrow().close();
-            }
-
-            assertThat(log.lines("has led the producer to the cluster")).hasSize(1);
-        }
     }
 
     @Test

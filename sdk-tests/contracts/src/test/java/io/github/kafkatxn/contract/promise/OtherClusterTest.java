@@ -5,27 +5,28 @@ import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.contract.support.ClusterProbe;
 import io.github.kafkatxn.contract.support.MisroutingProxy;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
 import io.github.kafkatxn.contract.support.ReferenceClusterTarget;
-import io.github.kafkatxn.result.RecreatedTopicException;
+import io.github.kafkatxn.processor.StopReason;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** An application needs a new producer while its bootstrap address leads to a cluster with the same topic names. */
+/** An application needs a new client while its bootstrap address leads to a cluster with the same topic names. */
 @Tag("exhaustive")
 @OnCluster(REFERENCE)
 class OtherClusterTest extends PromiseFixture {
@@ -60,37 +61,53 @@ class OtherClusterTest extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"PROCESSOR", "RECORD_LOOP"})
-    void theApplicationReturnsFromAMirrorAndCommitsNothingThere(ApplicationKind kind) {
+    @EnumSource(ApplicationKind.class)
+    void aNewProducerInAnotherClusterStopsTheApplication(ApplicationKind kind) {
         Application application = startWorking(topics, setup(kind));
-        // The new consumer of a loop reads the mirror.
         appendToOther("mirrored");
 
         leadTo(other);
-        get(probe().admin().fenceProducers(events.transactionalIds()).all());
-        feed(topics, 0, 1);
-        awaitOtherTopicId(application);
-        leadTo(cluster());
+        fenceAndFeed();
 
-        assertContinues(application, topics);
-        assertThat(otherProbe.committedValues(topics.out())).isEmpty();
+        assertThat(awaitStop(application, StopReason.Kind.CONFIGURATION))
+                .contains("to the cluster", "instead of", "restart the application");
+        assertThat(other.requests().on(ApiKey.END_TXN).count()).isZero();
     }
 
-    @Test
-    void aLoopFollowsAMigrationOnceTheOldClusterHasEnded() {
-        appendToOther("old");
-        leadTo(other);
-        Application loop = start(setup(ApplicationKind.RECORD_LOOP));
-        whileRunning(loop, () -> otherProbe.committedValues(topics.out()).contains("old"));
-        feed(topics, 0, 1);
+    @ParameterizedTest
+    @EnumSource(ApplicationKind.class)
+    void aNewProducerInTheSameClusterContinues(ApplicationKind kind) {
+        Application application = startWorking(topics, setup(kind));
 
         leadTo(cluster());
-        get(otherProbe.admin().fenceProducers(events.transactionalIds()).all());
-        appendToOther("late");
-        awaitOtherTopicId(loop);
-        other.close();
+        fenceAndFeed();
 
-        assertContinues(loop, topics);
+        assertContinues(application, topics);
+    }
+
+    /** The producer stays in the first cluster, whose coordinator would refuse the offsets of that member for ever. */
+    @ParameterizedTest
+    @EnumSource(ApplicationKind.class)
+    void aConsumerInAnotherClusterStopsTheApplication(ApplicationKind kind) throws IOException {
+        MisroutingProxy.Address ofConsumers = proxy.addAddress(InetAddress.getLoopbackAddress(), 0);
+        Application application = startWorking(
+                topics,
+                setup(kind)
+                        .consumerProperty("bootstrap.servers", ofConsumers.toString())
+                        .consumerProperty("group.protocol", "consumer"));
+        appendToOther("mirrored");
+
+        ofConsumers.die();
+        ofConsumers.leadTo(other.bootstrapServers());
+        cluster().faults().on(ApiKey.CONSUMER_GROUP_HEARTBEAT).answerWith(Errors.UNKNOWN_SERVER_ERROR);
+
+        assertThat(awaitStop(application, StopReason.Kind.CONFIGURATION)).contains("instead of");
+        assertThat(probe().committedValues(topics.out())).doesNotContain("mirrored");
+    }
+
+    private void fenceAndFeed() {
+        get(probe().admin().fenceProducers(events.transactionalIds()).all());
+        feed(topics, 0, 1);
     }
 
     private Setup setup(ApplicationKind kind) {
@@ -103,12 +120,6 @@ class OtherClusterTest extends PromiseFixture {
     private void leadTo(ReferenceCluster target) {
         bootstrap.die();
         bootstrap.leadTo(target.bootstrapServers());
-    }
-
-    private void awaitOtherTopicId(Application application) {
-        whileRunning(
-                application,
-                () -> events.repeats().stream().anyMatch(error -> error.cause() instanceof RecreatedTopicException));
     }
 
     private void appendToOther(String value) {

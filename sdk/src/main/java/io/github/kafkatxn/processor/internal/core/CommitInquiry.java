@@ -1,7 +1,6 @@
 package io.github.kafkatxn.processor.internal.core;
 
 import io.github.kafkatxn.internal.group.CommitProof;
-import io.github.kafkatxn.internal.group.TopicRecreation;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Failed;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Offsets;
@@ -89,7 +88,7 @@ final class CommitInquiry {
         return switch (stage) {
             case BEGINNING -> proceed();
             case ABORTING -> {
-                usable = ((Usable) fact).usable() && (probed || !TopicRecreation.needsNewProducer(error));
+                usable = ((Usable) fact).usable();
                 yield proceed();
             }
             case REPLACING -> {

@@ -1,6 +1,5 @@
 package io.github.kafkatxn.processor.internal.core;
 
-import io.github.kafkatxn.internal.group.TopicRecreation;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Committed;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Failed;
@@ -265,11 +264,7 @@ public final class CommitProtocol {
     }
 
     private CommitStep aborted(boolean succeeded) {
-        // After the abort, the producer can be used again, unless it has failed because a topic has a new id. The topic
-        // may have been deleted and recreated, or the producer may have reached a mirror cluster, which only a new
-        // producer leaves again. A stopping lane keeps the producer even then: it creates no new one, and this one may
-        // still commit the records of other topics.
-        usable = succeeded && (stopping || !TopicRecreation.needsNewProducer(cause()));
+        usable = succeeded;
         // If the transaction has used more than half of its timeout, or a send has timed out, the brokers count as
         // slow, and the next transactions get fewer records. Check that only after the abort, so that the time of a
         // slow abort counts too.

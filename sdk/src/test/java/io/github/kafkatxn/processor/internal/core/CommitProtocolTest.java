@@ -134,14 +134,6 @@ class CommitProtocolTest extends CoreFixture {
         assertThat(stop.reason().kind()).isEqualTo(StopReason.Kind.GAVE_UP);
     }
 
-    @Test
-    void aProducerThatSeesAnotherTopicIdIsReplaced() {
-        refuseTheNextOffsets(recreation());
-
-        expect(new Pause(Duration.ZERO), Replace.class);
-        expect(USABLE, SendAgain.class);
-    }
-
     /** A new producer would need the bootstrap address, which may be dead. */
     @Test
     void aProducerStaysIfABrokerOnlyDoesNotKnowATopicId() {
@@ -150,20 +142,18 @@ class CommitProtocolTest extends CoreFixture {
         expect(new Pause(Duration.ZERO), SendAgain.class);
     }
 
-    /** A stopping lane creates no producer, and must still commit the records of its other topics. */
     @Test
-    void aStoppingLaneKeepsAProducerThatSeesAnotherTopicId() {
-        refuseTheNextOffsets(recreation(), () -> core.advanceTo(Phase.STOPPING));
+    void aProducerStaysIfATopicWasRecreated() {
+        refuseTheNextOffsets(recreation());
 
         expect(new Pause(Duration.ZERO), SendAgain.class);
     }
 
     @Test
-    void aProbeThatSeesAnotherTopicIdReplacesTheProducerOnce() {
+    void aProbeThatSeesAnotherTopicIdIsRepeated() {
         reachTheProbe();
 
         expect(offsetsFailure(recreation()), Abort.class);
-        expect(USABLE, Replace.class);
         expect(USABLE, BackOff.class);
         expect(CommitFact.DONE, Ask.class);
         expect(offset(2), Probe.class);
@@ -172,17 +162,12 @@ class CommitProtocolTest extends CoreFixture {
     }
 
     private void refuseTheNextOffsets(Exception cause) {
-        refuseTheNextOffsets(cause, () -> {});
-    }
-
-    private void refuseTheNextOffsets(Exception cause, Runnable beforeRefusal) {
         expect(new Committed(true), CompleteInput.class);
         expect(CommitFact.DONE, ReportCommit.class);
         poll(queue, 1);
         transformAll();
         protocol = new CommitProtocol(core.producers(), fill(), RULES, new DuplicateName(RULES, 0));
         expect(new Flushed(now, 1, Duration.ZERO), AddInput.class);
-        beforeRefusal.run();
         expect(offsetsFailure(cause), Abort.class);
         expect(USABLE, Examine.class);
         expect(new Undelivered(List.of(), null, false), ReportFailure.class);
