@@ -105,6 +105,12 @@ public record ProcessorProperties(
         @Nullable Double rateLimit,
         @Nullable String ledgerTopicPrefix) {
 
+    /** Omits the other properties, because those of Kafka can have passwords. */
+    @Override
+    public String toString() {
+        return "ProcessorProperties[groupId=" + groupId + "]";
+    }
+
     /** A trailing comma leaves an empty entry. */
     List<String> namedOutputTopics() {
         return outputTopics.stream().filter(topic -> !topic.isBlank()).toList();

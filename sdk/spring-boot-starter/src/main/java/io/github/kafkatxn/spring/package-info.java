@@ -4,7 +4,7 @@
 // - Auto-configuration: KafkaTxnAutoConfiguration, DatabaseAutoConfiguration.
 // - Properties: KafkaTxnProperties, ProcessorProperties, FailureProperties, ClientProperties, GroupIds.
 // - Checks and messages at the start: SdkVersionCheck, SpringBootVersionCheck, PropertyWarnings, KafkaManagerWarning,
-//   IgnoredProperties, SharedInputs, SettingsFailureAnalyzer, OutboxFailureAnalyzer.
+//   IgnoredProperties, SharedInputs, SettingsFailureAnalyzer, BindingFailureAnalyzer, OutboxFailureAnalyzer.
 // - Building and running processors: ProcessorDefinition, ProcessorCustomizer, ProcessorFactory, Processors,
 //   ManagedProcessor.
 // - Status, health, meters and hooks: ProcessorStatus, StatusTracker, ProcessorHealth, BrokerHealth, Instrumentation,

@@ -35,7 +35,7 @@ public final class ClientFactory {
     /** Throws the exception of the constructor unchanged, as the public share consumer promises. */
     public static <K, V> KafkaShareConsumer<K, V> shareConsumer(
             ClientSettings settings, Deserializer<K> key, Deserializer<V> value) {
-        return new KafkaShareConsumer<>(settings.forNewClient(), key, value);
+        return new KafkaShareConsumer<>(checked(settings), key, value);
     }
 
     public static Admin admin(ClientSettings settings) {
@@ -44,10 +44,16 @@ public final class ClientFactory {
 
     /** {@return the configuration of network clients that are created now, with the settings of a producer} */
     public static AbstractConfig networkConfig(ClientSettings producer) {
-        return new AbstractConfig(ProducerConfig.configDef(), producer.forNewClient(), false);
+        return new AbstractConfig(ProducerConfig.configDef(), checked(producer), false);
     }
 
     private static <T> T create(ClientSettings settings, Function<Map<String, Object>, T> constructor) {
-        return Bootstrap.create(settings.values(), () -> constructor.apply(settings.forNewClient()));
+        return Bootstrap.create(settings.values(), () -> constructor.apply(checked(settings)));
+    }
+
+    private static Map<String, Object> checked(ClientSettings settings) {
+        Map<String, Object> properties = settings.forNewClient();
+        JaasText.check(properties);
+        return properties;
     }
 }
