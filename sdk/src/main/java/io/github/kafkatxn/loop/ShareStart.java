@@ -2,6 +2,8 @@ package io.github.kafkatxn.loop;
 
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.admin.ShareGroupCorrection;
+import io.github.kafkatxn.internal.admin.ShareGroupDefaults;
+import io.github.kafkatxn.internal.admin.ShareGroupDefaults.Edits;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.share.internal.ShareCapability;
@@ -9,6 +11,7 @@ import io.github.kafkatxn.share.internal.consumer.ShareConsumerEngine;
 import java.time.Duration;
 import java.util.Map;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,18 +20,22 @@ import org.slf4j.LoggerFactory;
 final class ShareStart {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionalLoop.class);
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+    private static final Edits EDITS = new Edits(
+            "call configureGroup() of the loop's builder", "call acceptGroupDefaults() of the loop's builder");
 
     private final LoopConsumerSettings settings;
     private final ClusterAdmin admin;
     private final InputTopicIds topics;
     private final boolean configuresGroup;
+    private final boolean acceptsGroupDefaults;
     private boolean checked;
 
-    ShareStart(LoopParts<?, ?> parts, boolean configuresGroup) {
+    ShareStart(LoopParts<?, ?> parts, boolean configuresGroup, boolean acceptsGroupDefaults) {
         this.settings = parts.input;
         this.admin = parts.admin;
         this.topics = parts.topics;
         this.configuresGroup = configuresGroup;
+        this.acceptsGroupDefaults = acceptsGroupDefaults;
     }
 
     /** {@return a consumer that has subscribed} */
@@ -37,13 +44,8 @@ final class ShareStart {
             requireTransactionalAcknowledgements();
             if (configuresGroup) {
                 configureGroup();
-            } else {
-                ShareGroupCorrection.warnOfUnsafeReading(
-                        admin,
-                        settings.groupId(),
-                        "call configureGroup() of the loop's builder",
-                        LOG,
-                        Deadline.in(CALL_TIMEOUT));
+            } else if (!acceptsGroupDefaults) {
+                refuseUnsafeDefaults();
             }
             checked = true;
         }
@@ -67,10 +69,23 @@ final class ShareStart {
         });
     }
 
+    private void refuseUnsafeDefaults() {
+        ShareGroupDefaults.check(admin, settings.groupId(), EDITS, LOG, Deadline.in(CALL_TIMEOUT))
+                .ifPresent(refusal -> {
+                    throw new LoopFailure(LoopErrors.stop(
+                            Operation.POLL,
+                            new ConfigException(refusal),
+                            "make that edit, and start the application again."));
+                });
+    }
+
     private void configureGroup() {
         try {
             Map<String, String> changed = ShareGroupCorrection.apply(
-                    admin, settings.groupId(), ShareGroupCorrection::ofReading, Deadline.in(CALL_TIMEOUT));
+                    admin,
+                    settings.groupId(),
+                    config -> ShareGroupCorrection.ofReading(config.values()),
+                    Deadline.in(CALL_TIMEOUT));
             if (!changed.isEmpty()) {
                 LOG.info("Changed settings of the share group {} to {}", settings.groupId(), changed);
             }

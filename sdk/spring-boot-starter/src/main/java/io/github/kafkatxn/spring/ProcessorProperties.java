@@ -49,6 +49,8 @@ import org.springframework.boot.convert.DurationUnit;
  * @param otherGroups Groups that apply the same topics to the same database, and are not former ids of this processor.
  * @param configureGroup Whether each start corrects the unsafe settings of the share group. Needs the ACL AlterConfigs
  *     for the group.
+ * @param acceptGroupDefaults Whether a share group may have Kafka's defaults, with which it skips old records and reads
+ *     aborted ones. For brokers that forbid settings of a group.
  * @param maxDeadLettersInARow Number of dead letters of a topic without a success between them, after which failing
  *     records wait. By default there is no limit.
  * @param retryTopics Steps for records that have used their attempts, after those of the definition.
@@ -93,6 +95,7 @@ public record ProcessorProperties(
         @DefaultValue Map<String, String> producerProperties,
         @DefaultValue List<String> otherGroups,
         boolean configureGroup,
+        boolean acceptGroupDefaults,
         @Nullable Integer maxDeadLettersInARow,
         @DefaultValue List<RetryTopic> retryTopics,
         @Nullable Backoff backoff,
@@ -167,6 +170,9 @@ public record ProcessorProperties(
         }
         if (atLeastOnce) {
             builder.atLeastOnce();
+        }
+        if (acceptGroupDefaults) {
+            builder.acceptGroupDefaults();
         }
         clientProperties.forEach(builder::clientProperty);
         consumerProperties.forEach(builder::consumerProperty);

@@ -94,6 +94,7 @@ class ConfigurationTest {
             dead-leter-topic=orders-dead             | dead-leter-topic] were left unbound
             client-properties.request.timeout.ms=x   | request.timeout.ms
             consumer-properties.max.poll.records=x   | max.poll.records
+            accept-group-defaults=true               | accept-group-defaults)
             configure-group=true                     | share-group=true
             producer-properties.acks=1               | acks=1
             """)

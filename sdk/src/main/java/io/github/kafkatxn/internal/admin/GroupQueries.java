@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigsOptions;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -160,8 +161,8 @@ public final class GroupQueries {
                 .map(all -> Objects.requireNonNull(all.get(group)).keySet());
     }
 
-    /** {@return the settings of a group for which the brokers report a value} The group need not exist. */
-    public Answer<Map<String, String>> config(String group, Deadline deadline) {
+    /** {@return the settings of a group} The group need not exist. */
+    public Answer<GroupConfig> config(String group, Deadline deadline) {
         return requests.configs(ConfigResource.Type.GROUP, Set.of(group), deadline)
                 .of(group)
                 .map(config -> {
@@ -170,7 +171,11 @@ public final class GroupQueries {
                             .filter(entry -> entry.value() != null)
                             .forEach(entry ->
                                     values.put(entry.name(), entry.value().trim()));
-                    return Map.copyOf(values);
+                    Set<String> chosen = config.entries().stream()
+                            .filter(entry -> entry.source() == ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG)
+                            .map(ConfigEntry::name)
+                            .collect(Collectors.toUnmodifiableSet());
+                    return new GroupConfig(group, Map.copyOf(values), chosen);
                 });
     }
 

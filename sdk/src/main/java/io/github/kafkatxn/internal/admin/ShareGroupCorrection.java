@@ -14,7 +14,6 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TimeoutException;
-import org.slf4j.Logger;
 
 /**
  * A setting of a share group that has an unsafe value.
@@ -30,20 +29,20 @@ public record ShareGroupCorrection(String name, String value, Severity severity,
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
 
     /** {@return the correction for a group with these settings, if it skips old records} */
-    public static Optional<ShareGroupCorrection> ofReset(Map<String, String> settings) {
+    private static Optional<ShareGroupCorrection> ofReset(Map<String, String> settings) {
         return Optional.of(new ShareGroupCorrection(
                         RESET,
                         "earliest",
-                        Severity.WARNING,
+                        Severity.ERROR,
                         "so it skips old records, and can skip records that arrive while all instances are stopped or"
                                 + " paused"))
                 .filter(correction -> "latest".equalsIgnoreCase(settings.get(RESET)));
     }
 
     /** {@return the correction for a group with these settings, if it reads aborted records} */
-    public static Optional<ShareGroupCorrection> ofIsolation(Map<String, String> settings) {
+    private static Optional<ShareGroupCorrection> ofIsolation(Map<String, String> settings) {
         return Optional.of(new ShareGroupCorrection(
-                        ISOLATION, "read_committed", Severity.WARNING, "so it reads records of aborted transactions"))
+                        ISOLATION, "read_committed", Severity.ERROR, "so it reads records of aborted transactions"))
                 .filter(correction -> "read_uncommitted".equalsIgnoreCase(settings.get(ISOLATION)));
     }
 
@@ -51,21 +50,6 @@ public record ShareGroupCorrection(String name, String value, Severity severity,
     public static List<ShareGroupCorrection> ofReading(Map<String, String> settings) {
         return Stream.concat(ofReset(settings).stream(), ofIsolation(settings).stream())
                 .toList();
-    }
-
-    /** Logs each correction {@link #ofReading}, or why the settings of the group are unknown. */
-    public static void warnOfUnsafeReading(
-            ClusterAdmin admin, String groupId, String howToSet, Logger log, Deadline deadline) {
-        Answer<Map<String, String>> config = admin.groups().config(groupId, deadline);
-        config.failure()
-                .ifPresent(failure -> log.warn(
-                        "Cannot read the configuration of the share group {}, so the library does not check its settings"
-                                + " (see the guide share-groups.md): {}",
-                        groupId,
-                        failure.getMessage()));
-        config.value()
-                .ifPresent(values -> ofReading(values)
-                        .forEach(correction -> log.warn("{}: {}", correction.describe(groupId, values), howToSet)));
     }
 
     /** {@return the problem and the value to set, for a group with these settings} The caller adds how to set it. */
@@ -84,7 +68,7 @@ public record ShareGroupCorrection(String name, String value, Severity severity,
     public static Map<String, String> apply(
             ClusterAdmin admin,
             String groupId,
-            Function<Map<String, String>, List<ShareGroupCorrection>> corrections,
+            Function<GroupConfig, List<ShareGroupCorrection>> corrections,
             Deadline deadline) {
         Map<String, String> changes = new TreeMap<>();
         try {

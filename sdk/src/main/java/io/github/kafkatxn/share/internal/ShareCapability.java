@@ -3,9 +3,9 @@ package io.github.kafkatxn.share.internal;
 import io.github.kafkatxn.internal.admin.Answer;
 import io.github.kafkatxn.internal.admin.ClusterAdmin;
 import io.github.kafkatxn.internal.admin.Features;
-import io.github.kafkatxn.internal.admin.ShareGroupCorrection;
+import io.github.kafkatxn.internal.admin.ShareGroupDefaults;
+import io.github.kafkatxn.internal.admin.ShareGroupDefaults.Edits;
 import io.github.kafkatxn.internal.config.ClientSettings;
-import io.github.kafkatxn.internal.config.ShellWord;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorClassifier;
@@ -14,12 +14,14 @@ import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.internal.Advice;
 import io.github.kafkatxn.result.internal.ErrorBuilder;
+import io.github.kafkatxn.share.internal.consumer.ShareConsumerSettings;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -39,6 +41,8 @@ public final class ShareCapability {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShareCapability.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Edits EDITS =
+            new Edits(null, "give the consumer the property " + ShareConsumerSettings.ACCEPT_GROUP_DEFAULTS + "=true");
 
     private ShareCapability() {}
 
@@ -68,28 +72,24 @@ public final class ShareCapability {
     }
 
     /**
-     * {@return the {@link #refusal} for a strict consumer, or why its brokers have not answered} Waits. Without a
-     * refusal, it warns of unsafe settings of the group.
+     * {@return the {@link #refusal} for a strict consumer, that of the defaults of its group, or why its brokers have
+     * not answered} Waits.
      */
-    public static Optional<TxnError> ask(String groupId, ClientSettings consumer) {
+    public static Optional<TxnError> ask(ShareConsumerSettings consumer) {
         // Unlike a consumer, an admin client rejects a value below request.timeout.ms.
-        ClientSettings settings = consumer.connection()
+        ClientSettings settings = consumer.client()
+                .connection()
                 .edited(properties -> properties.remove(CommonClientConfigs.DEFAULT_API_TIMEOUT_MS_CONFIG));
         try (ClusterAdmin admin = ClusterAdmin.lasting(settings, waited -> false)) {
             Deadline deadline = Deadline.in(TIMEOUT);
             Optional<TxnError> refusal =
                     refusal(admin.repeat(deadline, () -> admin.features(deadline), Answer.Kind.UNAVAILABLE)
                             .get());
-            if (refusal.isEmpty()) {
-                ShareGroupCorrection.warnOfUnsafeReading(
-                        admin,
-                        groupId,
-                        "use kafka-configs.sh --alter --group " + ShellWord.of(groupId)
-                                + " --add-config NAME=VALUE --bootstrap-server SERVERS",
-                        LOG,
-                        deadline);
+            if (refusal.isPresent() || consumer.acceptsGroupDefaults()) {
+                return refusal;
             }
-            return refusal;
+            return ShareGroupDefaults.check(admin, consumer.groupId(), EDITS, LOG, deadline)
+                    .map(ShareCapability::unsafeGroup);
         } catch (KafkaException e) {
             if (Thread.currentThread().isInterrupted()) {
                 throw new InterruptException("interrupted while asking the brokers whether they support KIP-1289");
@@ -104,6 +104,12 @@ public final class ShareCapability {
                                             .nextStep())
                     .build());
         }
+    }
+
+    private static TxnError unsafeGroup(String refusal) {
+        return ErrorBuilder.from(ErrorClassifier.classify(Operation.POLL, new ConfigException(refusal), Condition.NEW))
+                .nextStep("make that edit, and start the application again.")
+                .build();
     }
 
     private static TxnError lacking(String missing) {

@@ -169,6 +169,7 @@ class ExtremeSettingsTest extends ProcessorFixture {
 
         ShareProcessor processor = start(connected(ShareProcessor.builder(bootstrapServers(), topics.group()))
                 .atLeastOnce()
+                .acceptGroupDefaults()
                 .deadLetterTopic(topics.deadLetters())
                 .giveUpAfter(giveUpAfter)
                 .consumerProperty("metric.reporters", EverySecondConsumerFails.class.getName())

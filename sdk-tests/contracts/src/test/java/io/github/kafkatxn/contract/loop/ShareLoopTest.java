@@ -371,19 +371,6 @@ class ShareLoopTest extends LoopFixture {
     }
 
     @Test
-    void withoutConfigureGroupTheLoopWarnsOfUnsafeSettings() {
-        start(ClusterSettings.builder().shareVersion(3));
-
-        try (CapturedLog log = new CapturedLog()) {
-            step(consumeShareGroup(builder(settings("t"))), work).orElseThrow();
-
-            assertThat(log.lines("configureGroup()"))
-                    .anyMatch(line -> line.contains("share.auto.offset.reset=latest"))
-                    .anyMatch(line -> line.contains("share.isolation.level=read_uncommitted"));
-        }
-    }
-
-    @Test
     void onReleasedBrokersTheLoopStopsBeforeItAcquiresAJob() {
         start();
         produce(0, 1);

@@ -14,6 +14,7 @@ import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ReferenceClusterTarget;
 import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.StopReason;
 import java.net.ConnectException;
 import java.time.Duration;
@@ -159,9 +160,9 @@ class ShareLocksTest {
             Topics topics = shareTopics(1);
             configure(topics, Map.of("share.auto.offset.reset", "latest"));
             try (CapturedLog log = new CapturedLog()) {
-                Processor processor = start(settings(topics).on(topics.input(), topics.copy()));
+                ShareProcessor processor = start(settings(topics).on(topics.input(), topics.copy()));
                 eventually("the check of the group")
-                        .until(() -> !log.lines("skips old records").isEmpty());
+                        .until(() -> processor.guarantee().isPresent());
 
                 processor.pause();
 

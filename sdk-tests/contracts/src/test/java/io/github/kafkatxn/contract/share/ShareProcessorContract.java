@@ -407,9 +407,9 @@ public abstract class ShareProcessorContract extends ShareFixture {
                     .filter(problem -> problem.contains("share group"));
             assertThat(problems.get())
                     .satisfiesExactly(
+                            problem -> assertThat(problem)
+                                    .contains("ERROR", "share.auto.offset.reset=latest", "level=read_uncommitted"),
                             problem -> assertThat(problem).contains("ERROR", "share.renew.acknowledge.enable=false"),
-                            problem -> assertThat(problem).contains("WARNING", "share.auto.offset.reset=latest"),
-                            problem -> assertThat(problem).contains("WARNING", "level=read_uncommitted"),
                             problem -> assertThat(problem).contains("WARNING", "share.delivery.count.limit=5"));
 
             processor.configureGroup(timeout);
@@ -419,6 +419,23 @@ public abstract class ShareProcessorContract extends ShareFixture {
             processor.start();
             awaitOutputs(topics);
         }
+    }
+
+    /** The broker reports the same values for both groups, and tells them apart only by their source. */
+    @Test
+    void unsafeValuesStopTheStartOnlyAsDefaults() {
+        Topics topics = withLedgerIfUsed(topics(1));
+        var builder = withLongTimeouts(settings(topics)).on(topics.input(), topics.copy());
+
+        StopReason reason = awaitStop(start(builder));
+
+        assertThat(reason.kind()).isEqualTo(StopReason.Kind.CONFIGURATION);
+        assertThat(reason.message()).contains("Kafka's default", "configureGroup()");
+
+        configure(topics, Map.of("share.auto.offset.reset", "latest", "share.isolation.level", "read_uncommitted"));
+        ShareProcessor onPurpose = start(builder);
+
+        eventually("the start").until(() -> onPurpose.guarantee().isPresent());
     }
 
     /** Such a record may crash each instance that receives it. */

@@ -44,7 +44,7 @@ final class ShareGroupRefresh {
                         new Query<>(
                                 "settings",
                                 () -> cluster.admin().groups().config(group, cluster.deadline()),
-                                values -> check.groupReported(new ShareGroupConfig(group, values))),
+                                config -> check.groupReported(new ShareGroupConfig(config))),
                         new Query<>(
                                 "features",
                                 () -> check.canLimitAcquiredRecords()

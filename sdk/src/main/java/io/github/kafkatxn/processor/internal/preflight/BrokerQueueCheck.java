@@ -24,8 +24,10 @@ final class BrokerQueueCheck {
         if (run.needs.share() == null) {
             return;
         }
-        String topic =
-                run.shareGroup().value().map(group -> group.values().get(TOPIC)).orElse("");
+        String topic = run.shareGroup()
+                .value()
+                .map(group -> group.reported().values().get(TOPIC))
+                .orElse("");
         if (topic.isEmpty()) {
             return;
         }

@@ -95,7 +95,7 @@ public final class ShareChecks {
         });
     }
 
-    /** Only a processor with a replay topic depends on the result. */
+    /** Only a processor with a replay topic does not start without the settings. */
     static void settings(CheckRun run) {
         Needs.Share share = run.needs.share();
         if (share == null) {
@@ -106,7 +106,9 @@ public final class ShareChecks {
         Answer<ShareGroupConfig> settings = run.shareGroup();
         KafkaException failure = settings.failure().orElse(null);
         if (failure == null) {
-            settings.get().problems(share.maxDeliveries(), replayTopic).forEach(run.findings::add);
+            settings.get()
+                    .problems(share.maxDeliveries(), replayTopic, share.acceptsGroupDefaults())
+                    .forEach(run.findings::add);
         } else if (replayTopic == null && Kind.of(failure) == Kind.NOT_ALLOWED) {
             run.findings.addWarning("Cannot check the settings of the share group " + group
                     + ". Add the ACL DescribeConfigs for the group with kafka-acls.sh");
