@@ -17,6 +17,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.ConfigException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Each statement of the library reads and changes only its own rows. Groups, topics and partitions share the positions
@@ -102,6 +104,29 @@ abstract class StatementsContract {
                     return true;
                 },
                 "position -2, lock 0");
+    }
+
+    /** By default, MySQL and MariaDB take a backslash in a literal for an escape, and the other databases do not. */
+    @ParameterizedTest
+    @ValueSource(strings = {"CORP\\Export", "\\it's\\\\\\'\\"})
+    void theCommandsForAnOperatorFindAGroupWithABackslash(String group) throws SQLException {
+        PartitionRows own = new PartitionRows(group, "id-1", 1, "orders");
+        store(own, 10);
+        store(new PartitionRows("CORPExport", "id-1", 1, "orders"), 5);
+
+        accept(new TopicRows(group, "id-2", "orders"));
+        shop.execute(stop(sql -> own.lock(sql, LOCK)).split("`", -1)[1]);
+        assertThat(rows()).contains(group + " id-1 1: position 10, lock 0");
+        for (String statement : own.resetCommand(shop.database.tablePrefix).split(";", 0)) {
+            shop.execute(statement);
+        }
+
+        assertThat(rows())
+                .containsExactlyInAnyOrder(
+                        group + " id-1 1: position -2, lock 0",
+                        group + " id-2 -1: position -2, lock 0",
+                        "CORPExport id-1 1: position 5, lock 0",
+                        "CORPExport id-1 1: outputs 5");
     }
 
     @Test

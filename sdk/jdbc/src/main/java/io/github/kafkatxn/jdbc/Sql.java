@@ -32,9 +32,14 @@ record Sql(Connection connection, String tablePrefix) {
         return ids.stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 
-    /** {@return the text as it stands in a statement for an operator} */
+    /**
+     * {@return the text as it stands in a statement for an operator} In MySQL and MariaDB, the {@code sql_mode} of the
+     * operator's session decides whether two backslashes in a literal are one or two. Their first character is a
+     * backslash in each mode, and in each other database.
+     */
     static String literal(String text) {
-        return "'" + text.replace("'", "''") + "'";
+        String quoted = "'" + text.replace("'", "''") + "'";
+        return text.contains("\\") ? "CONCAT(" + quoted.replace("\\", "', LEFT('\\\\', 1), '") + ")" : quoted;
     }
 
     String product() throws SQLException {
