@@ -4,8 +4,12 @@ import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionPool;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Writes both records of a transfer during a web request. Safe for many threads. */
@@ -14,7 +18,7 @@ public final class Transfers implements AutoCloseable {
 
     public static void main(String[] args) {
         try (var transfers = new Transfers(args.length == 0 ? "localhost:9092" : args[0])) {
-            int status = transfers.transfer("alice", "bob", "100", Duration.ofSeconds(30));
+            int status = transfers.transfer("request-1", "alice", "bob", "100", Duration.ofSeconds(30));
             System.out.println("HTTP status " + status);
         }
     }
@@ -29,15 +33,16 @@ public final class Transfers implements AutoCloseable {
     }
 
     /** Handles a web request within the timeout, and returns its HTTP status. */
-    public int transfer(String from, String to, String amount, Duration timeout) {
+    public int transfer(String requestId, String from, String to, String amount, Duration timeout) {
+        List<Header> id = List.of(new RecordHeader("request-id", requestId.getBytes(StandardCharsets.UTF_8)));
         BatchResult result = transactions.run(timeout, batch -> {
-            batch.send(new ProducerRecord<>("debits", from, amount));
-            batch.send(new ProducerRecord<>("credits", to, amount));
+            batch.send(new ProducerRecord<>("debits", null, from, amount, id));
+            batch.send(new ProducerRecord<>("credits", null, to, amount, id));
         });
         return result.fold(
                 () -> 200, // committed
                 error -> error.action() == Action.RETRY_CALL ? 503 : 500, // not committed; after 503 try again
-                error -> 504); // in doubt: find out whether the records exist before you try again
+                error -> 504); // in doubt: the records may exist, so the client must not repeat the request
     }
 
     @Override

@@ -40,7 +40,7 @@ class ReadmeTest {
             "(ReadmeCode|MigrationCode|InDoubtCommitTest|PayOrdersInDoubtTest|Transfers"
                     + "|OneTransfer|PaymentService|PaymentProcessor|PaymentLoop|ListApp|Numbering"
                     + "|ShareWorker|ShareWorkerMockTest|PayOrders|PayOrdersWithKafkaProducer|ProducerRecipesTest"
-                    + "|Bank|BookedIds|FailoverGuideTest|BankOnMySqlContract"
+                    + "|Bank|BookedIds|TransferRequests|FailoverGuideTest|BankOnMySqlContract"
                     + "|LocalKafka|OrderController|PaymentsApplication|SerdesContract|SerdesGuideTest|DatabaseTest"
                     + "|AgentApplication|SecurePayment|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|JobGuideTest|Payments|PaymentsCheckTest"
                     + "|Invoices|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
