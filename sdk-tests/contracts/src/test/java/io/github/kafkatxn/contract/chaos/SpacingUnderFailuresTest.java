@@ -5,9 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.github.kafkatxn.apache.ApacheKafka;
 import io.github.kafkatxn.loop.RecordLoop;
+import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,21 +30,26 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A loop copies 200 records per second on three real brokers. Each broker is killed once and paused once, so the
- * failures meet the leaders and both coordinators.
+ * A loop and a processor copy 200 records per second on three real brokers, and a producer commits one transaction
+ * after another. The leaders hold their records, so all three space their requests. Each broker is killed once and
+ * paused once, so the failures meet the leaders and the coordinators.
  */
 @Tag("nightly")
 class SpacingUnderFailuresTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);
+    private static final int PARTITIONS = 3;
 
     @AutoClose("shutdownNow")
-    private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(2);
+    private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(3);
 
-    private final AtomicInteger commits = new AtomicInteger();
-    private volatile boolean copies = true;
+    private final AtomicInteger commitsOfLoop = new AtomicInteger();
+    private final AtomicInteger commitsOfProducer = new AtomicInteger();
+    private final AtomicInteger callsOfProcessor = new AtomicInteger();
+    private final List<Future<?>> programs = new ArrayList<>();
+    private volatile boolean runs = true;
 
     @Test
-    void everyInputRecordIsCommittedOnce() {
+    void everyRecordIsCommittedOnce() {
         try (ApacheKafka kafka = ApacheKafka.builder()
                         .brokers(3)
                         .heapMiB(384)
@@ -47,73 +57,143 @@ class SpacingUnderFailuresTest {
                         .start();
                 Topics topics = new Topics(kafka)) {
             String in = topics.create("in");
-            String out = topics.create("out");
-            Future<?> loop = threads.submit(() -> copy(kafka, in, out));
+            String ofLoop = topics.create("loop");
+            String ofProcessor = topics.create("processor");
+            String ofProducer = topics.create("producer");
+            programs.add(threads.submit(() -> copy(kafka, in, ofLoop)));
+            Future<List<String>> produced = threads.submit(() -> produce(kafka, ofProducer));
+            programs.add(produced);
 
-            try (KafkaProducer<String, String> upstream = upstream(kafka)) {
-                Future<?> feed = threads.scheduleWithFixedDelay(
-                        () -> {
-                            String value = topics.newName("input");
-                            var unused = upstream.send(new ProducerRecord<>(in, value, value));
-                        },
-                        0,
-                        5,
-                        TimeUnit.MILLISECONDS);
-                for (int broker : kafka.brokerIds()) {
-                    duringCommits(loop, () -> kafka.kill(broker), () -> kafka.restart(broker));
-                    topics.awaitAllInSync(out);
-                    duringCommits(loop, () -> kafka.pause(broker), () -> kafka.resume(broker));
-                    topics.awaitAllInSync(out);
+            try (Processor processor = processor(kafka, in, ofProcessor)) {
+                processor.start();
+                failEachBroker(kafka, topics, in);
+
+                List<String> inputs = topics.committedValues(in);
+                for (String out : List.of(ofLoop, ofProcessor)) {
+                    await().atMost(LIMIT)
+                            .until(() ->
+                                    hasEnded() || topics.committedValues(out).size() >= inputs.size());
                 }
-                feed.cancel(false);
+                runs = false;
+                assertThat(programs).allSatisfy(program -> assertThat(program).succeedsWithin(LIMIT));
             }
 
-            List<String> inputs = topics.committedValues(in);
-            await().atMost(LIMIT)
-                    .until(() -> loop.isDone() || topics.committedValues(out).size() >= inputs.size());
-            copies = false;
-            assertThat(loop).succeedsWithin(LIMIT);
-            assertThat(topics.committedValues(out).stream().sorted().toList())
-                    .isEqualTo(inputs.stream().sorted().toList());
+            List<String> inputs = sorted(topics.committedValues(in));
+            assertThat(sorted(topics.committedValues(ofLoop))).isEqualTo(inputs);
+            assertThat(sorted(topics.committedValues(ofProcessor))).isEqualTo(inputs);
+            assertThat(produced)
+                    .succeedsWithin(LIMIT)
+                    .satisfies(committed ->
+                            assertThat(sorted(committed)).isEqualTo(sorted(topics.committedValues(ofProducer))));
         }
     }
 
-    /** The loop commits before the failure, and again before the repair. */
-    private void duringCommits(Future<?> loop, Runnable failure, Runnable repair) {
-        awaitCommits(loop);
+    private void failEachBroker(ApacheKafka kafka, Topics topics, String in) {
+        try (KafkaProducer<String, String> upstream = upstream(kafka)) {
+            Future<?> feed = threads.scheduleWithFixedDelay(
+                    () -> {
+                        String value = topics.newName("input");
+                        var unused = upstream.send(new ProducerRecord<>(in, value, value));
+                    },
+                    0,
+                    5,
+                    TimeUnit.MILLISECONDS);
+            for (int broker : kafka.brokerIds()) {
+                duringCommits(() -> kafka.kill(broker), () -> kafka.restart(broker));
+                topics.awaitAllInSync(in);
+                duringCommits(() -> kafka.pause(broker), () -> kafka.resume(broker));
+                topics.awaitAllInSync(in);
+            }
+            feed.cancel(false);
+        }
+    }
+
+    /** The programs continue before the failure, and again before the repair. */
+    private void duringCommits(Runnable failure, Runnable repair) {
+        awaitProgress();
         failure.run();
-        awaitCommits(loop);
+        awaitProgress();
         repair.run();
     }
 
-    private void awaitCommits(Future<?> loop) {
-        int target = commits.get() + 30;
-        await().atMost(LIMIT).until(() -> commits.get() >= target || loop.isDone());
-        assertThat(loop).isNotDone();
+    private void awaitProgress() {
+        for (AtomicInteger count : List.of(commitsOfLoop, commitsOfProducer, callsOfProcessor)) {
+            int target = count.get() + 30;
+            await().atMost(LIMIT).until(() -> count.get() >= target || hasEnded());
+        }
+        assertThat(programs).noneMatch(Future::isDone);
+    }
+
+    private boolean hasEnded() {
+        return programs.stream().anyMatch(Future::isDone);
     }
 
     private void copy(ApacheKafka kafka, String in, String out) {
-        ProducerSettings settings = ProducerSettings.builder()
-                .bootstrapServers(kafka.bootstrapServers())
-                .transactionalId("loop")
-                .transactionTimeout(Duration.ofSeconds(15))
-                .property("request.timeout.ms", 2_000)
-                .build();
-        Topic<String, String> output = Topic.of(out, Serdes::String, Serdes::String);
-        try (RecordLoop loop = RecordLoop.builder(settings)
-                .on(
-                        Topic.of(in, Serdes::String, Serdes::String),
-                        (record, outputs) -> outputs.send(output, record.key(), record.value()))
+        Topic<String, String> output = topic(out);
+        try (RecordLoop loop = RecordLoop.builder(settings(kafka, "loop"))
+                .on(topic(in), (record, outputs) -> outputs.send(output, record.key(), record.value()))
                 .consumerProperty("request.timeout.ms", 2_000)
                 .consume("loop")) {
-            while (copies) {
+            while (runs) {
                 // After STOP, the next call throws.
                 var result = loop.transact(Duration.ofMillis(200));
                 if (result.isSuccess() && result.orElseThrow().inputs() > 0) {
-                    commits.incrementAndGet();
+                    commitsOfLoop.incrementAndGet();
                 }
             }
         }
+    }
+
+    private Processor processor(ApacheKafka kafka, String in, String out) {
+        Topic<String, String> output = topic(out);
+        return ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "processor")
+                .producerProperty("request.timeout.ms", 2_000)
+                .consumerProperty("request.timeout.ms", 2_000)
+                .on(topic(in), (record, outputs) -> {
+                    callsOfProcessor.incrementAndGet();
+                    outputs.send(output, record.key(), record.value());
+                })
+                .build();
+    }
+
+    /** {@return the values of the transactions whose commit has succeeded} */
+    private List<String> produce(ApacheKafka kafka, String out) {
+        List<String> committed = new ArrayList<>();
+        try (var producer = TransactionalProducer.create(
+                settings(kafka, "producer"), StringSerializer::new, StringSerializer::new)) {
+            TxnResult.repeat(producer::init, () -> true).orElseThrow();
+            for (int number = 0; runs; number++) {
+                var transaction = producer.beginTransaction().orElseThrow();
+                List<String> values = new ArrayList<>();
+                for (int partition = 0; partition < PARTITIONS; partition++) {
+                    values.add(number + "-" + partition);
+                    var unused = transaction.send(new ProducerRecord<>(out, partition, null, values.get(partition)));
+                }
+                if (TxnResult.repeat(transaction::commit, () -> true).isSuccess()) {
+                    committed.addAll(values);
+                    commitsOfProducer.incrementAndGet();
+                } else {
+                    TxnResult.repeat(transaction::abort, () -> true).orElseThrow();
+                }
+            }
+        }
+        return committed;
+    }
+
+    private static ProducerSettings settings(ApacheKafka kafka, String transactionalId) {
+        return ProducerSettings.builder()
+                .bootstrapServers(kafka.bootstrapServers())
+                .transactionalId(transactionalId)
+                .property("request.timeout.ms", 2_000)
+                .build();
+    }
+
+    private static Topic<String, String> topic(String name) {
+        return Topic.of(name, Serdes::String, Serdes::String);
+    }
+
+    private static List<String> sorted(List<String> values) {
+        return values.stream().sorted().toList();
     }
 
     private static KafkaProducer<String, String> upstream(ApacheKafka kafka) {

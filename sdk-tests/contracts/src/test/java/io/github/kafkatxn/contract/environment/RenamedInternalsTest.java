@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
+import io.github.kafkatxn.contract.support.CapturedLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A later kafka-clients has renamed internals that the reference lists. The programs behave as its tables say. */
 @Tag("exhaustive")
@@ -62,6 +64,33 @@ class RenamedInternalsTest {
     @Test
     void allInternalsThatNoProgramNeedsAreRenamed() throws Exception {
         check(new Row(namesOf(rows().stream().filter(row -> !row.stopsAcknowledgements())), ""), 2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "Sender.client",
+                "Sender.guaranteeMessageOrder",
+                "KafkaClient",
+                "LeastLoadedNode",
+                "ApiKeys",
+                "ObjectSerializationCache"
+            })
+    void withoutOneInternalOfTheSpacingProducersWorkAndLogThatOnce(String name) throws Exception {
+        try (var loader = new RenamedInternalsLoader(CopyPrograms.class, List.of(name));
+                var log = new CapturedLog()) {
+            for (int producers = 0; producers < 2; producers++) {
+                try (var kafka = ReferenceCluster.start(
+                        ClusterSettings.builder().nodes(1).build())) {
+                    assertThat(programs(loader).apply(kafka, "producer")).isEmpty();
+
+                    assertThat(kafka.records("producer"))
+                            .extracting(TopicRecord::value)
+                            .containsExactly("a", "b");
+                }
+            }
+            assertThat(log.lines("Cannot space the requests")).hasSize(1);
+        }
     }
 
     @ParameterizedTest
@@ -112,6 +141,13 @@ class RenamedInternalsTest {
                 .flatMap(row -> Stream.of(Arguments.of(row, 2), Arguments.of(row, 1)));
     }
 
+    @SuppressWarnings("unchecked") // The loader has its own copy of the class.
+    private static BiFunction<ReferenceCluster, String, Optional<String>> programs(RenamedInternalsLoader loader)
+            throws ReflectiveOperationException {
+        return (BiFunction<ReferenceCluster, String, Optional<String>>)
+                loader.loadClass(CopyPrograms.class.getName()).getConstructor().newInstance();
+    }
+
     private void check(Row row, int transactionVersion) throws Exception {
         List<String> programs = new ArrayList<>(List.of("producer", "loop", "processor", "ledger"));
         ClusterSettings.Builder settings = ClusterSettings.builder().transactionVersion(transactionVersion);
@@ -121,11 +157,7 @@ class RenamedInternalsTest {
         }
         try (var loader = new RenamedInternalsLoader(CopyPrograms.class, row.names());
                 var kafka = ReferenceCluster.start(settings.build())) {
-            @SuppressWarnings("unchecked") // The loader has its own copy of the class.
-            var copy = (BiFunction<ReferenceCluster, String, Optional<String>>)
-                    loader.loadClass(CopyPrograms.class.getName())
-                            .getConstructor()
-                            .newInstance();
+            var copy = programs(loader);
             Map<String, Future<Optional<String>>> runs = new LinkedHashMap<>();
             programs.forEach(program -> runs.put(program, threads.submit(() -> copy.apply(kafka, program))));
 

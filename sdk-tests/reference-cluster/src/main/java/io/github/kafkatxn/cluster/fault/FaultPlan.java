@@ -5,6 +5,9 @@ import java.util.List;
 /**
  * The faults of a cluster. Without rules, the cluster works normally. Thread-safe, but each {@link Fault} and
  * {@link TransactionFault} must be used by one thread only.
+ *
+ * <p>After slow responses, a producer of the SDK may wake its coordinator with a Metadata request for no topic. That
+ * depends on timing, so no {@link Fault} applies to such a request. The {@link RequestLog} shows it.
  */
 public interface FaultPlan {
 
