@@ -34,7 +34,6 @@ final class JobInTransaction {
                 var consumer = consumer(kafka);
                 var producer = producer(kafka)) {
             kafka.createTopics("jobs", "results");
-            kafka.configureShareGroup("workers");
             kafka.produce("jobs", null, "invoice 7");
             consumer.subscribe(List.of("jobs"));
             var job = consumer.poll(Duration.ofMinutes(1)).iterator().next();
@@ -97,6 +96,7 @@ final class JobInTransaction {
     }
 
     private static TransactionalShareConsumer<String, String> consumer(ReferenceCluster kafka) {
+        kafka.configureShareGroup("workers");
         var properties = Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "workers");
         var strings = new StringDeserializer();
         return repeat(() -> TransactionalShareConsumer.createStrict(properties, strings, strings), () -> true)
