@@ -20,6 +20,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
@@ -36,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterArchive {
     private static final String FILE = "kafka-txn-cluster.data";
+    private static final String ID_FILE = "kafka-txn-cluster.id";
     static final int FORMAT = 2;
     private static final int REPLICAS = 3;
 
@@ -64,6 +66,21 @@ final class ClusterArchive {
         }
     }
 
+    /**
+     * {@return the id of the saved cluster, if the folder has one} With a new id, applications that run across a
+     * restart would stop. With the old id and without its records, they would continue at wrong positions.
+     */
+    static Optional<String> clusterId(Path folder) {
+        Path id = folder.resolve(ID_FILE);
+        try {
+            return Files.exists(id) && Files.exists(folder.resolve(FILE))
+                    ? Optional.of(Files.readString(id).strip())
+                    : Optional.empty();
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot read " + id + ": " + e + ". Delete it to start with a new id", e);
+        }
+    }
+
     /** Saves the cluster, unless {@link #load} has failed. All nodes must be stopped. */
     void save() {
         if (!loaded) {
@@ -86,6 +103,7 @@ final class ClusterArchive {
                     write(out, topic);
                 }
             }
+            Files.writeString(file.resolveSibling(ID_FILE), image.clusterId());
             Files.move(complete, file, StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot save the cluster to " + file + ": " + e, e);

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -71,6 +72,22 @@ class ClusterArchiveTest {
         }
         try (ReferenceCluster kafka = start(2)) {
             assertThat(kafka.records("out")).extracting(TopicRecord::value).containsExactly("committed", "later");
+        }
+    }
+
+    @Test
+    void aClusterKeepsItsIdAsLongAsItsData() throws Exception {
+        String first = idOfTheNextCluster();
+
+        assertThat(idOfTheNextCluster()).isEqualTo(first);
+        Files.delete(folder.resolve("kafka-txn-cluster.data"));
+        assertThat(idOfTheNextCluster()).isNotEqualTo(first);
+    }
+
+    private String idOfTheNextCluster() throws Exception {
+        try (ReferenceCluster kafka = start(1);
+                Admin admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()))) {
+            return admin.describeCluster().clusterId().get();
         }
     }
 
