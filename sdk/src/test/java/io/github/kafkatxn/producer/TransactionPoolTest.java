@@ -231,7 +231,7 @@ class TransactionPoolTest {
 
     @Test
     void aBatchMayExceedBufferMemory() {
-        CollectedBatch<String, String> batch = batchWithHeapOf(128 << 20);
+        CollectedBatch<String, String> batch = batchWithHeapOf(256 << 20);
 
         fill(batch, 400, "x".repeat(100_000));
 
