@@ -1,8 +1,8 @@
 package io.github.kafkatxn.processor.internal.cluster;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.kafkatxn.internal.client.RecordSearch.Range;
 import io.github.kafkatxn.internal.config.ShellWord;
-import io.github.kafkatxn.internal.topic.RecordSearch.Range;
 import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.processor.WaitReason;
 import io.github.kafkatxn.processor.internal.preflight.ShareGroupConfig;

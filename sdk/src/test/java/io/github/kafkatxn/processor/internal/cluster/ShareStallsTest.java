@@ -2,7 +2,7 @@ package io.github.kafkatxn.processor.internal.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.internal.topic.RecordSearch.Range;
+import io.github.kafkatxn.internal.client.RecordSearch.Range;
 import io.github.kafkatxn.processor.PartitionStatus;
 import io.github.kafkatxn.processor.WaitReason;
 import io.github.kafkatxn.processor.internal.shell.Clock;

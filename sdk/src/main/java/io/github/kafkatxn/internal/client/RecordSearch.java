@@ -1,7 +1,5 @@
-package io.github.kafkatxn.internal.topic;
+package io.github.kafkatxn.internal.client;
 
-import io.github.kafkatxn.internal.client.ConsumerInternals;
-import io.github.kafkatxn.internal.client.Polls;
 import io.github.kafkatxn.internal.config.ClientFactory;
 import io.github.kafkatxn.internal.config.ClientSettings;
 import java.time.Duration;
