@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Timeout;
 class OneClusterTest {
     private ReferenceCluster other;
     private MisroutingProxy proxy;
+    private ProducerSettings.Builder builder;
     private ProducerSettings settings;
     private TransactionalProducer<String, String> producer;
 
@@ -44,7 +45,8 @@ class OneClusterTest {
         first.createTopics("in", "out");
         other.createTopics("in", "out", "only-in-other");
         proxy = new MisroutingProxy(first);
-        settings = settings(proxy.address(0));
+        builder = ProducerSettings.builder().bootstrapServers(proxy.address(0)).transactionalId("moving");
+        settings = builder.build();
         producer = create(settings);
         retry(producer::init).orElseThrow();
         commit(producer).orElseThrow();
@@ -84,7 +86,7 @@ class OneClusterTest {
     void aRestartedApplicationAndACopyOfTheSettingsWithAnotherAddressMayUseTheOtherCluster() {
         leadTo(other);
 
-        commitAndClose(create(settings(proxy.address(0)))).orElseThrow();
+        commitAndClose(create(builder.build())).orElseThrow();
         commitAndClose(create(settings.toBuilder()
                         .bootstrapServers(other.bootstrapServers())
                         .build()))
@@ -132,8 +134,7 @@ class OneClusterTest {
 
     @Test
     void aPoolStops() {
-        try (var pool =
-                TransactionPool.start(settings(proxy.address(0)), 2, StringSerializer::new, StringSerializer::new)) {
+        try (var pool = TransactionPool.start(builder.build(), 2, StringSerializer::new, StringSerializer::new)) {
             assertThat(run(pool)).isInstanceOf(BatchResult.Committed.class);
             leadTo(other);
 
@@ -191,13 +192,6 @@ class OneClusterTest {
                             return retry(transaction::commit);
                         },
                         TxnResult::failure);
-    }
-
-    private static ProducerSettings settings(String servers) {
-        return ProducerSettings.builder()
-                .bootstrapServers(servers)
-                .transactionalId("moving")
-                .build();
     }
 
     private static TransactionalProducer<String, String> create(ProducerSettings settings) {
