@@ -6,58 +6,57 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.processor.TransformTester;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringSerializer;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.springframework.core.log.LogAccessor;
 import org.springframework.kafka.support.serializer.ErrorHandlingDeserializer;
+import org.springframework.kafka.support.serializer.SerializationUtils;
 
-/** A team that comes from spring-kafka keeps this wrapper, against the advice of serdes.md. */
+/** A team that comes from spring-kafka keeps this wrapper. */
 class ErrorHandlingDeserializerTest {
     private static final Deserializer<String> NUMBERS =
             (topic, bytes) -> String.valueOf(Integer.parseInt(new String(bytes, UTF_8)));
 
     private final String topic = "orders-" + UUID.randomUUID();
     private final List<String> received = new ArrayList<>();
-    private final PrintStream before = System.err;
-    private final ByteArrayOutputStream log = new ByteArrayOutputStream();
-
-    @BeforeEach
-    void captureTheLog() {
-        System.setErr(new PrintStream(log, true, UTF_8));
-    }
-
-    @AfterEach
-    void releaseTheLog() {
-        System.setErr(before);
-    }
+    private final List<String> failures = new ArrayList<>();
+    private Consumer<ConsumerRecord<String, String>> check = record -> {};
 
     @Test
-    void theFirstUnreadableValueAndKeyAreNamedAndAllReachTheTransform() {
+    void anUnreadableValueOrKeyFailsItsAttempt() {
         process(
                 () -> new ErrorHandlingDeserializer<>(NUMBERS),
-                List.of(record("1", "2"), record("1", "x"), record("x", "2"), record("x", "x")));
+                List.of(record("1", "2"), record("1", "x"), record("x", "2")));
 
-        assertThat(received).containsExactly("1=2", "1=null", "null=2", "null=null");
-        assertThat(warnings())
+        assertThat(failures)
                 .satisfiesExactly(
                         value -> assertThat(value).contains("the value of " + topic + "-3 offset 1"),
                         key -> assertThat(key).contains("the key of " + topic + "-3 offset 2"))
-                .allMatch(line -> line.contains("WARN") && line.contains("remove the ErrorHandlingDeserializer"));
+                .allMatch(message -> message.contains("Remove the ErrorHandlingDeserializer"));
     }
 
     @Test
-    void aTombstoneCausesNoWarningEvenWithAnInheritedHeader() {
+    void springsUtilityCountsAsAQuestionForItsOwnHeaderOnly() {
+        check = record -> SerializationUtils.getExceptionFromHeader(
+                record, "springDeserializerExceptionValue", new LogAccessor(getClass()));
+
+        process(() -> new ErrorHandlingDeserializer<>(NUMBERS), List.of(record("1", "x"), record("x", "x")));
+
+        assertThat(failures).singleElement().asString().contains("the key of " + topic + "-3 offset 1");
+    }
+
+    @Test
+    void aTombstonePassesEvenWithAnInheritedHeader() {
         ProducerRecord<String, String> forwarded = record(null, null);
         forwarded.headers().add("springDeserializerExceptionKey", new byte[1]);
         forwarded.headers().add("springDeserializerExceptionValue", new byte[1]);
@@ -65,11 +64,11 @@ class ErrorHandlingDeserializerTest {
         process(() -> new ErrorHandlingDeserializer<>(NUMBERS), List.of(record("1", null), forwarded));
 
         assertThat(received).containsExactly("1=null", "null=null");
-        assertThat(warnings()).isEmpty();
+        assertThat(failures).isEmpty();
     }
 
     @Test
-    void aFallbackOrANullThatTheApplicationHasChosenCausesNoWarning() {
+    void aFallbackOrANullThatTheApplicationHasChosenPasses() {
         process(
                 () -> {
                     var wrapper = new ErrorHandlingDeserializer<>(NUMBERS);
@@ -80,7 +79,7 @@ class ErrorHandlingDeserializerTest {
         process(() -> (name, bytes) -> null, List.of(record("x", "x")));
 
         assertThat(received).containsExactly("0=0", "null=null");
-        assertThat(warnings()).isEmpty();
+        assertThat(failures).isEmpty();
     }
 
     private ProducerRecord<String, String> record(String key, String value) {
@@ -91,15 +90,12 @@ class ErrorHandlingDeserializerTest {
         Supplier<Serde<String>> serdes = () -> Serdes.serdeFrom(new StringSerializer(), deserializers.get());
         Topic<String, String> input = Topic.of(topic, serdes, serdes);
         try (var tester = TransformTester.of(ExactlyOnceProcessor.builder("localhost:9092", "g")
-                .on(input, (record, outputs) -> received.add(record.key() + "=" + record.value())))) {
-            records.forEach(record -> tester.process(input, record));
+                .on(input, (record, outputs) -> {
+                    check.accept(record);
+                    received.add(record.key() + "=" + record.value());
+                }))) {
+            records.forEach(record ->
+                    tester.process(input, record).failure().ifPresent(failure -> failures.add(failure.getMessage())));
         }
-    }
-
-    private List<String> warnings() {
-        return log.toString(UTF_8)
-                .lines()
-                .filter(line -> line.contains("ErrorHandlingDeserializer"))
-                .toList();
     }
 }
