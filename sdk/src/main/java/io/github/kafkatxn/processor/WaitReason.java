@@ -44,10 +44,14 @@ public enum WaitReason {
 
     /**
      * The topic matches a {@linkplain Topic#matching pattern}, but the record is a replay, a retry, a dead letter or
-     * the state of the dead letters of this group. {@link ExactlyOnceProcessor#deadLetter} releases the partition.
+     * the state of dead letters. {@link ExactlyOnceProcessor#deadLetter} releases the partition.
      *
-     * <p>One cause is that you have renamed or removed a dead-letter, retry, replay or state topic in the processor's
-     * settings, and the pattern matches the old name. Exclude the old topic from the pattern, or delete it.
+     * <p>If another group has written it, the processor also reads its original. Call {@link Topic#skipMovedRecords()}
+     * or {@link Topic#withMovedRecords()} on the pattern.
+     *
+     * <p>If this group has written it, one cause is that you have renamed or removed a dead-letter, retry, replay or
+     * state topic in the processor's settings, and the pattern matches the old name. Exclude the old topic from the
+     * pattern, or delete it.
      *
      * <p>Another cause is that a replay was given this input topic as its replay topic by mistake. The replayed record
      * may come from another input topic, so the processor does not pass it to the transform. Call {@code deadLetter}

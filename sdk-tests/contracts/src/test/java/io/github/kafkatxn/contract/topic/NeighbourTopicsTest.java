@@ -203,20 +203,43 @@ class NeighbourTopicsTest extends ProcessorFixture {
         assertThat(letters()).isEmpty();
     }
 
-    @Test
-    void otherwiseItProcessesThemAndWarns() {
+    @ParameterizedTest
+    @EnumSource(names = {"RECORD", "DATABASE"})
+    void aPatternWithoutARuleHoldsThemUntilItHasOne(Kind kind) {
         failInAnotherService();
         Topic<String, String> withRetries = Topic.matching(prefix + "(a|retry)", Serdes::String, Serdes::String);
 
-        try (CapturedLog log = new CapturedLog()) {
-            ExactlyOnceProcessor processor = start(copying(Kind.RECORD, withRetries));
-            whileRunning(processor, () -> probe().committedValues(topics.out()).equals(List.of("a1", "a1")));
+        ExactlyOnceProcessor processor = start(copying(kind, withRetries));
 
-            assertThat(log.lines("skipMovedRecords()"))
-                    .singleElement()
-                    .asString()
-                    .contains(prefix + "retry-0", a);
-        }
+        assertThat(awaitHold(processor, prefix + "retry", WaitReason.MISPLACED_RECORD)
+                        .failure())
+                .contains(a, "skipMovedRecords()", "withMovedRecords()");
+        send(a, "a2");
+        awaitOutputs(processor, "a1", "a2");
+        processor.close();
+        meters.clear();
+
+        ExactlyOnceProcessor edited = start(copying(kind, withRetries.skipMovedRecords()));
+        whileRunning(edited, () -> probe().lag(topics.group(), prefix + "retry") == 0);
+        awaitOutputs(edited, "a1", "a2");
+    }
+
+    @Test
+    void anArchiveReceivesThem() {
+        failInAnotherService();
+        Topic<String, String> all = Topic.matching(prefix + "(a|retry|dead)", Serdes::String, Serdes::String);
+
+        ExactlyOnceProcessor processor = start(copying(Kind.RECORD, all.withMovedRecords()));
+
+        whileRunning(processor, () -> probe().committedValues(topics.out()).equals(List.of("a1", "a1", "a1")));
+    }
+
+    @Test
+    void aPatternWithoutTheOriginalTopicNeedsNoRule() {
+        failInAnotherService();
+
+        awaitOutputs(
+                start(copying(Kind.RECORD, Topic.matching(prefix + "dead", Serdes::String, Serdes::String))), "a1");
     }
 
     @ParameterizedTest
@@ -349,11 +372,15 @@ class NeighbourTopicsTest extends ProcessorFixture {
 
     /** Waits until the status and the meter show the hold of the second tenant. */
     private PartitionStatus.Wait awaitHold(ExactlyOnceProcessor processor, WaitReason reason) {
+        return awaitHold(processor, b, reason);
+    }
+
+    private PartitionStatus.Wait awaitHold(ExactlyOnceProcessor processor, String topic, WaitReason reason) {
         whileRunning(processor, () -> held(reason.name().toLowerCase(Locale.ROOT)) == 1);
         return eventually("the hold in the status")
                 .until(
                         () -> processor.status().stream()
-                                .filter(status -> status.partition().topic().equals(b))
+                                .filter(status -> status.partition().topic().equals(topic))
                                 .flatMap(status -> Stream.ofNullable(status.waiting()))
                                 .filter(wait -> wait.reason() == reason)
                                 .findAny(),

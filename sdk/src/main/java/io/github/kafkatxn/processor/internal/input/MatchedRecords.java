@@ -20,10 +20,16 @@ import org.slf4j.Logger;
  *
  * <p>A record of this group holds its partition. The lane does not stop, because the next version of a rolling
  * deployment may have written it. It does not skip it either, because no other copy may exist. A record of another
- * group is skipped if the pattern says so. Only the thread of the lane uses this class.
+ * group holds its partition too if the processor also reads the original, until the pattern says what to do: a payment
+ * service must skip the record, but an archive needs it. Only the thread of the lane uses this class.
  */
 final class MatchedRecords {
     private static final Logger LOG = ProcessorLog.LOGGER;
+    private static final String ADVICE_FOR_OWN =
+            ". If the topic is an input, a replay has probably named it by mistake:"
+                    + " call deadLetter for this offset, which keeps the record and continues. If another version of the"
+                    + " processor uses the topic for failed records, exclude it from the pattern when that version no longer"
+                    + " runs. To process such records as inputs, name the topic with Topic.of";
 
     private final WarningLimiter warnings = new WarningLimiter();
 
@@ -45,80 +51,73 @@ final class MatchedRecords {
         Admission.Admitted admitted = admission.add(polled, record -> rule(polled.queue(), record));
         Hold hold = admitted.hold();
         if (hold != null) {
-            warnAboutHold(
-                    polled.queue(), Objects.requireNonNull(admitted.rewindTo()).offset(), hold.detail());
+            long offset = Objects.requireNonNull(admitted.rewindTo()).offset();
+            MovedRecord moved =
+                    MovedRecord.of(polled.records().get(admitted.records().size() + admitted.skipped()));
+            LOG.warn(
+                    "{}: the lane does not read {} from offset {} on, although its topic matches a pattern. {}{}",
+                    lane,
+                    polled.queue().partition,
+                    offset,
+                    hold.detail(),
+                    Objects.requireNonNull(moved).isOwn(lane.settings) ? ADVICE_FOR_OWN : "");
         }
     }
 
     private AdmissionDecision rule(PartitionQueue queue, ConsumerRecord<byte[], byte[]> record) {
         MovedRecord moved = MovedRecord.of(record);
-        if (moved != null && moved.isOwn(lane.settings)) {
-            return new AdmissionDecision.Misplaced(describe(moved));
+        if (moved == null) {
+            return AdmissionDecision.INPUT;
         }
-        return moved == null || isInput(queue, record, moved) ? AdmissionDecision.INPUT : AdmissionDecision.SKIP;
+        if (moved.isOwn(lane.settings)) {
+            return new AdmissionDecision.Misplaced(describeOwn(moved));
+        }
+        boolean isRedundant = moved.isRedundant(lane.settings);
+        if (lane.settings.inputs.skipsMovedRecords(record.topic())) {
+            report(queue, record, moved, isRedundant);
+            return isRedundant ? AdmissionDecision.SKIP : AdmissionDecision.INPUT;
+        }
+        return !isRedundant || lane.settings.inputs.readsMovedRecords(record.topic())
+                ? AdmissionDecision.INPUT
+                : new AdmissionDecision.Misplaced("The record is no input: " + moved.writer() + " has written it as "
+                        + kind(moved) + ". To skip such records, call skipMovedRecords() on the pattern. To process"
+                        + " them too, as an archive does, call withMovedRecords()");
     }
 
-    private static String describe(MovedRecord moved) {
+    private static String describeOwn(MovedRecord moved) {
         return moved.topic() == null
                 ? "The record is no input, but the state of the dead letters of this group"
                 : "The record is no input, but a replay, a retry or a dead letter of this group, from the topic "
                         + moved.topic();
     }
 
-    private void warnAboutHold(PartitionQueue queue, long offset, String problem) {
-        LOG.warn(
-                "{}: the lane does not read {} from offset {} on, although its topic matches a pattern. {}. If the"
-                        + " topic is an input, a replay has probably named it by mistake: call deadLetter for this"
-                        + " offset, which keeps the record and continues. If another version of the processor uses the"
-                        + " topic for failed records, exclude it from the pattern when that version no longer runs. To"
-                        + " process such records as inputs, name the topic with Topic.of",
-                lane,
-                queue.partition,
-                offset,
-                problem);
+    private static String kind(MovedRecord moved) {
+        return moved.topic() == null
+                ? "the state of dead letters"
+                : "a retry, a replay or a dead letter from the input topic " + moved.topic();
     }
 
-    /** Reports a record of another group that repeats an input, or that is no message at all. */
-    private boolean isInput(PartitionQueue queue, ConsumerRecord<byte[], byte[]> record, MovedRecord moved) {
-        boolean skips = lane.settings.inputs.skipsMovedRecords(record.topic());
-        if (!moved.isRedundant(lane.settings)) {
-            if (skips && passing.add(record.topic())) {
-                LOG.warn(
-                        "{}: the transform receives {} offset {} and similar records in spite of skipMovedRecords(): {}"
-                                + " has moved it from the topic {}, and this processor may not read its original. Unless"
-                                + " you want such records, exclude their topic from the pattern",
-                        lane,
-                        queue,
-                        record.offset(),
-                        moved.writer(),
-                        moved.topic());
-            }
-            return true;
+    /** Reports a record of another group that {@code skipMovedRecords()} skips, or that it cannot skip. */
+    private void report(
+            PartitionQueue queue, ConsumerRecord<byte[], byte[]> record, MovedRecord moved, boolean isSkipped) {
+        if (!isSkipped && passing.add(record.topic())) {
+            LOG.warn(
+                    "{}: the transform receives {} offset {} and similar records in spite of skipMovedRecords(): {}"
+                            + " has moved it from the topic {}, and this processor may not read its original. Unless"
+                            + " you want such records, exclude their topic from the pattern",
+                    lane,
+                    queue,
+                    record.offset(),
+                    moved.writer(),
+                    moved.topic());
+        } else if (isSkipped && warnings.allows(record.topic(), lane.now())) {
+            LOG.info(
+                    "{}: skipping {} offset {} and similar records, because {} has written it as {}",
+                    lane,
+                    queue,
+                    record.offset(),
+                    moved.writer(),
+                    kind(moved));
         }
-        if (warnings.allows(record.topic(), lane.now())) {
-            String kind = moved.topic() == null
-                    ? "the state of dead letters"
-                    : "a retry, a replay or a dead letter from the input topic " + moved.topic();
-            if (skips) {
-                LOG.info(
-                        "{}: skipping {} offset {} and similar records, because {} has written it as {}",
-                        lane,
-                        queue,
-                        record.offset(),
-                        moved.writer(),
-                        kind);
-            } else {
-                LOG.warn(
-                        "{}: {} offset {} matches a pattern, but {} has written it as {}. The transform"
-                                + " receives such records, so it can process the same message twice. Unless you want"
-                                + " that, call skipMovedRecords() on the pattern, or exclude the topic",
-                        lane,
-                        queue,
-                        record.offset(),
-                        moved.writer(),
-                        kind);
-            }
-        }
-        return !skips;
     }
 }

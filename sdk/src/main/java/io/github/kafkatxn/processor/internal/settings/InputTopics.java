@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.settings;
 
 import io.github.kafkatxn.deadletter.internal.LetterSettings;
+import io.github.kafkatxn.processor.Topic;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -126,6 +127,13 @@ public final class InputTopics {
     /** {@return whether a pattern with {@code skipMovedRecords} gets this topic} */
     public boolean skipsMovedRecords(String topic) {
         return isMatched(topic) && route(topic).topic().skipsMovedRecords();
+    }
+
+    /** {@return whether a pattern with {@code withMovedRecords} gets this topic} */
+    public boolean readsMovedRecords(String topic) {
+        Topic<?, ?> pattern = route(topic).topic();
+        // Topics are equal only if they have the same rule.
+        return isMatched(topic) && pattern.equals(pattern.withMovedRecords());
     }
 
     /** {@return whether this is an input topic with a database transform} */
