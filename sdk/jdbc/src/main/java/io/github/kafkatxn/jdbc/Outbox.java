@@ -1,6 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
-import io.github.kafkatxn.internal.client.TypedInterceptors;
+import io.github.kafkatxn.internal.client.ByteInterceptors;
 import io.github.kafkatxn.internal.config.ContextClassLoader;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
@@ -70,11 +70,11 @@ public final class Outbox implements AutoCloseable {
     private volatile boolean closed;
 
     private Outbox(Builder builder, ProducerSettings producer) {
+        ByteInterceptors.require(producer.properties());
         this.name = producer.transactionalId();
         this.database = builder.database;
         this.schema = new OutboxSchema(database);
         this.backlog = new OutboxBacklog(name, schema);
-        TypedInterceptors.warn(name, producer.properties());
         Hooks hooks = new Hooks(name, builder.hooks);
         this.serializer = new OutboxSerializer(producer.properties(), hooks);
         this.search = new SchemaSearch(name, schema);
@@ -299,7 +299,7 @@ public final class Outbox implements AutoCloseable {
         /**
          * Sets a property of the producer and the serializers. The other clients of the relay also use the connection
          * properties, such as those for TLS and SASL. Interceptors receive keys and values as {@code byte[]}, so the
-         * outbox warns of one that declares other types.
+         * outbox refuses one that declares other types, unless {@code kafkatxn.byte.interceptors} names it.
          *
          * @param name as in {@link ProducerConfig}, except {@code transactional.id} and {@code partitioner.class}.
          *     {@code key.serializer} and {@code value.serializer} do not choose the serializers; if you set them, they

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.spring;
 
 import io.github.kafkatxn.deadletter.DeadLetters;
+import io.github.kafkatxn.internal.client.ByteInterceptors;
 import io.github.kafkatxn.internal.config.ContextClassLoader;
 import io.github.kafkatxn.processor.DeadLetterResult;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
@@ -268,6 +269,7 @@ public final class ManagedProcessor {
     private void replaceProcessor() {
         StatusTracker nextTracker = new StatusTracker();
         Processor next = factory.build(name, definition, properties, nextTracker);
+        requireByteInterceptors(ProcessorAccess.settings(next));
         // Invalid properties of the dead letters fail the start.
         DeadLetters letters = properties.deadLetters().equals(Letters.DEFAULTS) ? null : deadLetters(next);
         if (properties.createTopics()) {
@@ -295,6 +297,14 @@ public final class ManagedProcessor {
             preparation = thread;
             thread.start();
         }
+    }
+
+    /** The start of the new processor would refuse them only after the old one has stopped. */
+    private void requireByteInterceptors(Settings settings) {
+        ByteInterceptors.problem(settings.producer.properties(), settings.consumerProperties)
+                .ifPresent(problem -> {
+                    throw new IllegalArgumentException("kafka-txn.processors." + name + ": " + problem);
+                });
     }
 
     /** The brokers delete the offsets of {@code replayed-by-group} after some days, so each start stores them. */

@@ -76,6 +76,7 @@ final class Service implements TransactionListener {
         Map<String, Object> all = clientProperties();
         all.putAll(timeouts);
         all.put("interceptor.classes", ProducerCounter.class.getName());
+        all.put("kafkatxn.byte.interceptors", ProducerCounter.class.getName());
         all.put("metadata.max.idle.ms", 5_000);
         return all;
     }

@@ -35,6 +35,7 @@ class PluginTableTest {
     /** The keys have plain serializers, and the values have settings of their own. */
     PluginTableTest() {
         job.clientProperty(Journal.PROPERTY, journal);
+        job.clientProperty("kafkatxn.byte.interceptors", List.of(OnSend.class, OnConsume.class));
         job.clientProperty("format", "common");
         job.producer.put("registry", "of-producer");
         job.consumer.put("registry", "of-consumer");

@@ -197,11 +197,11 @@ abstract class ProcessorUsageContract extends ProcessorFixture {
     }
 
     /** Runs an action on the producer's network thread when an output has been written. */
-    public static final class ActionOnAcknowledgement implements ProducerInterceptor<Object, Object> {
+    public static final class ActionOnAcknowledgement implements ProducerInterceptor<byte[], byte[]> {
         private static final AtomicReference<Runnable> ACTION = new AtomicReference<>(() -> {});
 
         @Override
-        public ProducerRecord<Object, Object> onSend(ProducerRecord<Object, Object> record) {
+        public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
             return record;
         }
 

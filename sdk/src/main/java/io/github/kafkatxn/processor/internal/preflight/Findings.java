@@ -34,7 +34,7 @@ public final class Findings {
         }
     }
 
-    void addError(String message) {
+    public void addError(String message) {
         add(new PreflightProblem(Severity.ERROR, message));
     }
 

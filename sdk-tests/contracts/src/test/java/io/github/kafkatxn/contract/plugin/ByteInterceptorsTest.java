@@ -1,7 +1,10 @@
 package io.github.kafkatxn.contract.plugin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchIllegalArgumentException;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
@@ -9,8 +12,10 @@ import io.github.kafkatxn.contract.plugin.CopyJob.Api;
 import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.TopicsFixture;
 import io.github.kafkatxn.loop.RecordLoop;
+import io.github.kafkatxn.result.PreflightProblem;
 import java.io.Serializable;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -27,113 +32,102 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An API whose clients have only bytes warns of an interceptor that declares objects, and of no other one. */
+/** An API whose clients have only bytes refuses each interceptor that may expect objects, until a property lists it. */
 @Tag("exhaustive")
-class InterceptorWarningTest {
+class ByteInterceptorsTest {
     @AutoClose
     private static final ReferenceCluster KAFKA = CopyJob.startCluster();
 
     private static final String PROPERTY = "interceptor.classes";
+    private static final String FIT = "kafkatxn.byte.interceptors";
 
     private final CopyJob job = new CopyJob(KAFKA);
 
-    @AutoClose
-    private final CapturedLog log = new CapturedLog();
-
     @ParameterizedTest
     @EnumSource(names = {"PROCESSOR", "SHARE_PROCESSOR", "RECORD_LOOP", "POOL", "OUTBOX"})
-    void oneWarningNamesAMaskThatReceivesBytes(Api api) throws SQLException {
+    void aMaskThatWouldReceiveBytesIsRefused(Api api) {
         job.producer.put(PROPERTY, Tracing.class.getName() + " , " + Mask.class.getName());
+        job.producer.put(FIT, List.of(Tracing.class));
 
-        job.run(api);
-
-        assertThat(warnings())
-                .singleElement()
-                .asString()
-                .contains(job.name, "[" + Mask.class.getName() + "]", "into a serializer or a deserializer");
-        assertThat(job.outputs()).map(TopicRecord::value).containsExactly(CopyJob.VALUE);
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> job.run(api))
+                .withMessageContainingAll(
+                        "[" + Mask.class.getName() + "]",
+                        "into a serializer or a deserializer",
+                        FIT + "=" + Tracing.class.getName() + "," + Mask.class.getName());
+        assertThat(job.outputs()).isEmpty();
     }
 
     @ParameterizedTest
     @EnumSource(names = {"LIST_LOOP", "SHARE_LOOP", "PRODUCER"})
-    void aMaskThatReceivesObjectsWorksWithoutAWarning(Api api) throws SQLException {
+    void aMaskThatReceivesObjectsWorks(Api api) throws SQLException {
         job.producer.put(PROPERTY, Mask.class.getName());
 
         job.run(api);
 
-        assertThat(warnings()).isEmpty();
         assertThat(job.outputs()).map(TopicRecord::value).containsExactly("card ****");
     }
 
     @ParameterizedTest
     @EnumSource(names = {"PROCESSOR", "RECORD_LOOP", "POOL", "OUTBOX"})
-    void aServiceWithPlainSerdesATracingInterceptorAndAFixedPasswordLogsNoWarning(Api api) throws SQLException {
-        job.producer.put(PROPERTY, Tracing.class.getName());
-        job.consumer.put(PROPERTY, InputTracing.class.getName());
-
-        job.run(api);
-
-        assertThat(log.lines("WARN io.github.kafkatxn")).isEmpty();
-        assertThat(job.outputs().get(0).headers()).containsKey("trace");
-    }
-
-    @ParameterizedTest
-    @EnumSource(names = {"PROCESSOR", "RECORD_LOOP"})
-    void interceptorsThatOnlyDeclareStringsWorkAndShareOneWarning(Api api) throws SQLException {
+    void tracingWorksWithoutAWarningAfterTheLineOfItsRefusal(Api api) throws SQLException {
         job.producer.put(PROPERTY, List.of(Inherited.class));
-        job.consumer.put(PROPERTY, List.of(InputStrings.class.getName()));
+        job.consumer.put(PROPERTY, InputTracing.class.getName());
+        String refusal =
+                String.valueOf(catchIllegalArgumentException(() -> job.run(api)).getMessage());
+        String[] line = refusal.split("`", -1)[1].split("=", 2);
+        job.producer.put(line[0], line[1]);
 
-        job.run(api);
+        try (CapturedLog log = new CapturedLog()) {
+            job.run(api);
 
-        assertThat(warnings())
-                .singleElement()
-                .asString()
-                .contains(Inherited.class.getName(), InputStrings.class.getName());
+            assertThat(log.lines("WARN io.github.kafkatxn")).isEmpty();
+        }
         assertThat(job.outputs().get(0).headers()).containsKey("trace");
     }
 
-    /** The starter builds such processors for a preflight check, and for dead letters. */
     @Test
-    void aProcessorThatNeverStartsDoesNotWarn() throws SQLException {
-        job.producer.put(PROPERTY, Mask.class.getName());
+    void thePreflightCheckReportsAConsumerInterceptorAndTheTesterIgnoresIt() throws SQLException {
+        job.consumer.put(PROPERTY, InputStrings.class.getName());
 
-        job.processor().build().close();
+        try (var processor = job.processor().build()) {
+            assertThat(processor.preflight(Duration.ofMinutes(1), List.of()))
+                    .filteredOn(problem -> problem.severity() == PreflightProblem.Severity.ERROR)
+                    .singleElement()
+                    .asString()
+                    .contains(FIT + "=" + InputStrings.class.getName());
+        }
         job.run(Api.TESTER);
-
-        assertThat(warnings()).isEmpty();
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {Inherited.class, Lists.class, Bounded.class})
-    void aTypeCountsWhereverItIsDeclared(Class<?> interceptor) {
-        assertThat(warningsOfALoop("no.Such," + interceptor.getName())).hasSize(1);
+    @ValueSource(classes = {Inherited.class, Lists.class, Bounded.class, Swapped.class, Supertypes.class, Raw.class})
+    void eachTypeButBytesIsRefused(Class<?> interceptor) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> buildALoop("no.Such," + interceptor.getName()))
+                .withMessageContaining("[" + interceptor.getName() + "]");
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {Swapped.class, Supertypes.class, Bytes.class, Raw.class, OtherInterface.class})
-    void aTypeThatAcceptsBytesCausesNoWarning(Class<?> interceptor) {
-        assertThat(warningsOfALoop(interceptor.getName())).isEmpty();
+    @ValueSource(classes = {Bytes.class, OtherInterface.class})
+    void bytesCountWhereverTheyAreDeclared(Class<?> interceptor) {
+        assertThatNoException().isThrownBy(() -> buildALoop(interceptor.getName()));
     }
 
     /** Only the first use of such a class reports the cause, and the error of the client needs it. */
     @Test
     void theCheckDoesNotInitializeAClass() {
-        assertThat(warningsOfALoop(Broken.class.getName())).hasSize(1);
+        assertThatIllegalArgumentException().isThrownBy(() -> buildALoop(Broken.class.getName()));
 
         assertThatThrownBy(Broken::new).isInstanceOf(ExceptionInInitializerError.class);
     }
 
-    private List<String> warningsOfALoop(String interceptors) {
+    private void buildALoop(String interceptors) {
         job.producer.put(PROPERTY, interceptors);
         RecordLoop.builder(job.settings())
                 .on(TopicsFixture.strings(job.in), (record, outputs) -> {})
                 .consume(job.name)
                 .close();
-        return warnings();
-    }
-
-    private List<String> warnings() {
-        return log.lines("receive keys and values as byte[]");
     }
 
     public static class Tracing<K, V> implements ProducerInterceptor<K, V> {
