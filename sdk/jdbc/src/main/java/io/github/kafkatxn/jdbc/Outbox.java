@@ -103,12 +103,14 @@ public final class Outbox implements AutoCloseable {
     }
 
     /**
-     * Adds a record to a database transaction. Never waits for Kafka. The insert has a query timeout of 10 seconds; if
-     * the database does not respond, only the socket timeout of its driver ends the wait. After an exception, roll the
-     * transaction back. The timestamp of the record is the time at which the relay sends it.
+     * Adds a record to a database transaction. Does not wait for Kafka to receive it. The insert has a query timeout of
+     * 10 seconds; if the database does not respond, only the socket timeout of its driver ends the wait. After an
+     * exception, roll the transaction back. The timestamp of the record is the time at which the relay sends it.
      *
      * <p>The record goes to the table of the relay, whatever the current schema of the connection. If another schema
-     * has such a table, a call just after the start waits up to 10 seconds for the relay to find its own.
+     * has such a table, a call just after the start waits up to 10 seconds for the relay to find its own. The first
+     * calls also wait up to 2 seconds until the outbox has connected to its database. If another relay is active, they
+     * wait until this one knows that both have the same Kafka cluster, at most until 5 seconds after the start.
      *
      * @param connection the open transaction of the application
      * @param topic the topic to write to
@@ -116,10 +118,10 @@ public final class Outbox implements AutoCloseable {
      * @param value the value, or null for a tombstone
      * @param <K> key type
      * @param <V> value type
-     * @throws SQLException if the database does not store the record, or if the table is known to belong to an outbox
-     *     of another Kafka cluster
+     * @throws SQLException if the database does not store the record, or if a relay of another Kafka cluster is known
+     *     to send the rows of the table
      * @throws IllegalArgumentException if the topic has the name of this outbox
-     * @throws IllegalStateException if the connection is in auto-commit mode
+     * @throws IllegalStateException if the connection is in auto-commit mode, or belongs to a database without a relay
      * @throws KafkaException if the record is larger than {@code max.request.size} or {@code buffer.memory}
      * @throws RuntimeException if a serializer fails, usually its own exception
      */
@@ -155,24 +157,23 @@ public final class Outbox implements AutoCloseable {
                             + " With Spring, call OutboxTemplate.send in a @Transactional method instead: a connection"
                             + " from DataSource.getConnection() does not join that transaction");
         }
-        String owner = relay.flatMap(OutboxRelay::ownerInOtherCluster).orElse(null);
-        if (owner != null) {
-            // A transform treats this exception as an outage, so its record does not become a dead letter.
-            throw new SQLTransientConnectionException("The outbox " + name + " refuses the record, because it would"
-                    + " reach another Kafka cluster. The table " + schema.table("outbox") + " belongs to the outbox "
-                    + owner
-                    + ", whose topic " + owner + " does not exist on the brokers of " + name
-                    + ". Give each outbox its own table prefix. If you have renamed the outbox, see Outbox.failure()");
-        }
         if (stopped) {
             search.request();
         }
+        // Without a connection, the relay cannot look at the shared row either.
+        boolean connected = schema.relayed.awaitFirstConnection();
+        String refusal = relay.flatMap(started -> started.refusal(connected)).orElse(null);
+        if (refusal != null) {
+            // A transform treats this exception as an outage, so its record does not become a dead letter.
+            throw new SQLTransientConnectionException(refusal);
+        }
         try {
-            schema.on(connection)
-                    .update(
-                            "INSERT INTO #outbox (topic_name, content) VALUES (?, ?)",
-                            topic.name(),
-                            serializer.serialize(topic, record));
+            Sql sql = schema.on(connection);
+            schema.relayed.require(sql);
+            sql.update(
+                    "INSERT INTO #outbox (topic_name, content) VALUES (?, ?)",
+                    topic.name(),
+                    serializer.serialize(topic, record));
         } catch (SQLException e) {
             throw SqlErrors.isMissingTable(e)
                     ? new SQLSyntaxErrorException(
@@ -191,8 +192,9 @@ public final class Outbox implements AutoCloseable {
 
     /**
      * {@return why the relay of this instance cannot send records now; empty if it works, if it is {@linkplain #stop()
-     * stopped}, or if another relay sends them} The relay notices unavailable brokers only while rows wait, or when it
-     * becomes the active relay. With the default timeouts, it needs up to about 40 s to notice them.
+     * stopped}, or if another relay sends them to the same cluster} The relay notices unavailable brokers only while
+     * rows wait, or when it becomes the active relay. With the default timeouts, it needs up to about 40 s to notice
+     * them.
      *
      * <p>If the table prefix names no schema, the result also reports rows that an outbox with this name has left in
      * another schema, and that no relay has sent for {@code takeoverAfter}.

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * for each tenant. The first connection on which the relay finds its table decides. Thread-safe.
  */
 final class OutboxSchema {
+    final RelayedDatabases relayed = new RelayedDatabases();
     private final Database database;
 
     /** The table prefix with its schema, or null until the relay has found its table. */
@@ -64,6 +65,14 @@ final class OutboxSchema {
             notifyAll();
         }
         return otherPrefixes;
+    }
+
+    /** Notes the database that a relay would read. Only {@link SchemaSearch} calls this, while no relay runs. */
+    void locateDatabase() throws SQLException {
+        database.inPlainTransaction(sql -> {
+            relayed.add(sql);
+            return true;
+        });
     }
 
     /** Runs a transaction on the primary that neither waits for the requests nor conflicts with them. */

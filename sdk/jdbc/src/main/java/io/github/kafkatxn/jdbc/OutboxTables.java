@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigException;
@@ -28,7 +29,8 @@ final class OutboxTables {
 
     private final OutboxSchema schema;
     private final String name;
-    private final String owner = UUID.randomUUID().toString();
+    private final OwnerId owner = OwnerId.create();
+    private Supplier<Optional<String>> clusterId = Optional::empty;
 
     /** The heartbeat that the previous step has stored. */
     private long heartbeat;
@@ -43,12 +45,14 @@ final class OutboxTables {
      *
      * @param transactionalId the transactional id of all relays
      * @param free whether no other relay is active
+     * @param cluster the digest of the cluster of that other relay, if it has named one
      * @param heartbeat grows with every change of the row
      * @param batch the batch that may have been committed in Kafka, but is not deleted yet
      */
     record RelayRow(
             String transactionalId,
             boolean free,
+            Optional<String> cluster,
             long heartbeat,
             @Nullable OutboxBatch batch) {}
 
@@ -79,6 +83,11 @@ final class OutboxTables {
     OutboxTables(OutboxSchema schema, String name) {
         this.schema = schema;
         this.name = name;
+    }
+
+    /** Each change of the shared row then names this cluster, for the {@link OtherClusterCheck} of other relays. */
+    void nameCluster(Supplier<Optional<String>> id) {
+        clusterId = id;
     }
 
     RelayRow relayRow() throws SQLException {
@@ -140,15 +149,21 @@ final class OutboxTables {
     }
 
     private List<RelayRow> relayRows(Sql sql) throws SQLException {
-        return sql.query("SELECT * FROM #relay", this::relayRow);
+        List<RelayRow> rows = sql.query("SELECT * FROM #relay", this::relayRow);
+        // Before the row exists, a request with a second URL of this database would be refused.
+        if (!rows.isEmpty()) {
+            schema.relayed.add(sql);
+        }
+        return rows;
     }
 
     private RelayRow relayRow(ResultSet row) throws SQLException {
-        String active = row.getString("owner_id");
+        Optional<String> other = Optional.ofNullable(row.getString("owner_id")).filter(id -> !owner.wrote(id));
         String batch = row.getString("batch_id");
         return new RelayRow(
                 row.getString("transactional_id"),
-                active == null || active.equals(owner),
+                other.isEmpty(),
+                other.flatMap(OwnerId::clusterOf),
                 row.getLong("heartbeat"),
                 batch == null
                         ? null
@@ -169,7 +184,8 @@ final class OutboxTables {
         String batch = seen.batch() == null ? "none" : seen.batch().id();
         boolean active = schema.inTransaction(sql -> {
             sql.requireDurableCommit();
-            return sql.update(update, owner, seen.heartbeat(), seen.transactionalId(), batch) == 1;
+            return sql.update(update, owner.value(clusterId.get()), seen.heartbeat(), seen.transactionalId(), batch)
+                    == 1;
         });
         if (active) {
             committedHeartbeat = heartbeat;
@@ -197,9 +213,14 @@ final class OutboxTables {
         schema.inTransaction(sql -> {
             sql.requireDurableCommit();
             // This update and the next relay raise the heartbeat, which would hide a loss.
-            sql.query("SELECT heartbeat FROM #relay WHERE owner_id = ? FOR UPDATE", row -> row.getLong(1), owner)
+            sql.query(
+                            "SELECT heartbeat FROM #relay WHERE owner_id LIKE ? FOR UPDATE",
+                            row -> row.getLong(1),
+                            owner.pattern())
                     .forEach(this::warnIfCommitsWereLost);
-            return sql.update("UPDATE #relay SET heartbeat = heartbeat + 1, owner_id = NULL WHERE owner_id = ?", owner);
+            return sql.update(
+                    "UPDATE #relay SET heartbeat = heartbeat + 1, owner_id = NULL WHERE owner_id LIKE ?",
+                    owner.pattern());
         });
     }
 
@@ -297,9 +318,9 @@ final class OutboxTables {
     private void updateAsOwner(Sql sql, String changes, Object... values) throws SQLException {
         sql.requireDurableCommit();
         List<Object> parameters = new ArrayList<>(List.of(values));
-        parameters.addAll(List.of(owner, heartbeat));
-        String update =
-                "UPDATE #relay SET heartbeat = heartbeat + 1" + changes + " WHERE owner_id = ? AND heartbeat = ?";
+        parameters.addAll(List.of(owner.value(clusterId.get()), owner.pattern(), heartbeat));
+        String update = "UPDATE #relay SET heartbeat = heartbeat + 1" + changes
+                + ", owner_id = ? WHERE owner_id LIKE ? AND heartbeat = ?";
         if (sql.update(update, parameters.toArray()) == 1) {
             heartbeat++;
         } else if (relayRows(sql).stream().anyMatch(row -> row.heartbeat() >= heartbeat)) {

@@ -15,8 +15,12 @@ final class RelayElection {
 
     /** The relay that waits for its turn. */
     interface Standby {
-        /** The shared row belongs to an outbox of this name. */
-        void sawOwnRow();
+        /**
+         * The shared row belongs to an outbox of this name.
+         *
+         * @param alive whether its heartbeat has changed since an earlier look
+         */
+        void sawOwnRow(RelayRow row, boolean alive);
 
         /** Another relay is active. Waits until the next look at the row, and returns false if the outbox is closed. */
         boolean waitForNextLook() throws SQLException;
@@ -46,7 +50,6 @@ final class RelayElection {
         boolean seenAlive = false;
         do {
             RelayRow row = tables.relayRow();
-            standby.sawOwnRow();
             if (heartbeat < 0 && logsWait && !row.free()) {
                 LOG.info(
                         "{}: another relay is active, or the previous relay ended before its close() finished. This relay takes over"
@@ -59,6 +62,7 @@ final class RelayElection {
                 heartbeat = row.heartbeat();
                 changed = System.nanoTime();
             }
+            standby.sawOwnRow(row, seenAlive);
             if (takeOver(row, changed, takeoverAfter)) {
                 return row;
             }

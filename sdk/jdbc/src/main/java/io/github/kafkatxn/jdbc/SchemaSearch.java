@@ -51,6 +51,7 @@ final class SchemaSearch {
 
     private boolean locate() {
         try {
+            schema.locateDatabase();
             schema.locate();
             return true;
         } catch (SQLException | RuntimeException e) {

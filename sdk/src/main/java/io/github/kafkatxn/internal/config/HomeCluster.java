@@ -32,6 +32,11 @@ public final class HomeCluster implements ClusterResourceListener {
         }
     }
 
+    /** {@return the id of the first cluster, once a client has reached it} */
+    public synchronized Optional<String> id() {
+        return Optional.ofNullable(first);
+    }
+
     /** {@return the reason to stop, if a client has reached another cluster} */
     public Optional<InvalidConfigurationException> departure() {
         String reached = other;
