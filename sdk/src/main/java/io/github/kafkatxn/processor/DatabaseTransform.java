@@ -41,6 +41,15 @@ public interface DatabaseTransform<K, V> {
     Set<String> groupsWithPositions(String topic);
 
     /**
+     * {@return for each group, the offset after its last applied record in each partition} An offset is negative after
+     * a {@link #resetCommand} or an {@link #acceptMoveCommand}. The default is empty, which disables the check for a
+     * renamed group.
+     */
+    default Map<String, Map<TopicIdPartition, Long>> positions() {
+        return Map.of();
+    }
+
+    /**
      * Finds the other ids under which a group has applied records of a topic. The processor uses them to detect a move
      * to a mirrored cluster.
      *

@@ -4,23 +4,30 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
-import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
+import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.result.PreflightProblem;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The group of the shop has applied an order. Then a processor starts with the group "renamed". */
 @WithKafka
@@ -45,20 +52,109 @@ class RenamedGroupTest {
     }
 
     @Test
-    void aSecondGroupWorksAfterOneWarningThatNamesBothGroups() {
-        String[] names = {"WARN", "topic " + shop.orders.name(), "group renamed", "positions of " + shop.name + "."};
+    void aNewGroupStopsBeforeItAppliesARecord() throws Exception {
+        String[] names = {
+            "topic " + shop.orders.name(), "group renamed", "positions of " + shop.name + ".", "otherGroups"
+        };
         assertThat(problems(renamed(shop.pool), Shop.TIMEOUT))
                 .singleElement()
                 .asString()
+                .startsWith("ERROR")
                 .contains(names);
 
-        try (CapturedLog log = new CapturedLog()) {
-            shop.start(renamed(shop.pool).lanes(2));
-            Shop.await(() -> shop.applied().size() == 2);
-            assertThat(log.lines("no positions")).singleElement().asString().contains(names);
-        }
+        assertThat(Shop.stopMessage(shop.start(renamed(shop.pool).lanes(2)))).contains(names);
+        assertThat(shop.applied()).containsExactly("a");
+    }
+
+    /** A record of the new topic would give the group a position. */
+    @Test
+    void aNewGroupWithAPatternCannotBeginWithATopicThatNoGroupHasApplied() throws Exception {
+        Topic<String, String> fresh = shop.topic("orders-new");
+        shop.create(fresh, 1, Map.of());
+        shop.write(fresh, 0, List.of("b"));
+        Topic<String, String> all = Topic.matching(shop.orders.name() + ".*", Serdes::String, Serdes::String);
+
+        Processor processor = shop.start(
+                ExactlyOnceProcessor.builder(servers, "renamed").on(all, JdbcTransform.of(shop.database, shop::pay)));
+
+        assertThat(Shop.stopMessage(processor)).contains("positions of " + shop.name);
+        assertThat(shop.applied()).containsExactly("a");
+    }
+
+    @Test
+    void aSecondGroupNeedsItsConfirmationOnlyUntilItHasAPosition() throws Exception {
+        shop.start(renamed(shop.pool).otherGroups(shop.name::equals));
+        Shop.await(() -> shop.applied().size() == 2);
+
         assertThat(problems(renamed(shop.pool).formerGroups(any -> true), Shop.TIMEOUT))
                 .isEmpty();
+    }
+
+    /** The position is that of another topic, or an operator has reset it. */
+    @ParameterizedTest
+    @ValueSource(longs = {5, TopicRows.ACCEPTED})
+    void aGroupWithAnyPositionMayMeetATopicThatAnotherHasApplied(long position) throws Exception {
+        shop.execute("INSERT INTO #positions VALUES ('renamed', 'x', 0, 'refunds', " + position + ", 0)");
+
+        shop.start(renamed(shop.pool));
+
+        Shop.await(() -> shop.applied().size() == 2);
+        assertThat(shop.applied()).containsExactly("a", "a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"earliest", "latest"})
+    void withTheOffsetsOfItsFormerGroupTheProcessorContinues(String reset) throws Exception {
+        shop.order("b");
+        copyOffsets(0);
+
+        shop.start(
+                renamed(shop.pool).consumerProperty("auto.offset.reset", reset).formerGroups(shop.name::equals));
+
+        shop.assertPaid("a", "b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"no offsets", "later offsets", "member", "unsent outputs", "other topic id"})
+    void aHandoverThatCouldRepeatOrSkipARecordIsRefused(String fault) throws Exception {
+        var builder = renamed(shop.pool).formerGroups(shop.name::equals);
+        if (!fault.equals("no offsets")) {
+            copyOffsets(fault.equals("later offsets") ? 2 : 0);
+        }
+        String step = "give the group renamed the offsets";
+        switch (fault) {
+            case "later offsets" -> builder.consumerProperty("auto.offset.reset", "latest");
+            case "member" -> {
+                shop.start(shop::pay);
+                shop.order("b");
+                shop.assertPaid("a", "b");
+                step = "stop the instances of " + shop.name;
+            }
+            case "unsent outputs" -> {
+                shop.resetOffset(0);
+                step = "start and stop " + shop.name;
+            }
+            case "other topic id" -> {
+                shop.execute("UPDATE #positions SET topic_id = 'AAAAAAAAAAAAAAAAAAAAAg'");
+                step = "a deleted topic or to another cluster";
+            }
+            default -> {}
+        }
+
+        assertThat(problems(builder, Shop.TIMEOUT))
+                .singleElement()
+                .asString()
+                .startsWith("ERROR")
+                .contains(step);
+    }
+
+    private void copyOffsets(long added) throws Exception {
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>(shop.admin
+                .listConsumerGroupOffsets(shop.name)
+                .partitionsToOffsetAndMetadata()
+                .get());
+        offsets.replaceAll((partition, old) -> new OffsetAndMetadata(old.offset() + added));
+        shop.admin.alterConsumerGroupOffsets("renamed", offsets).all().get();
     }
 
     @Test

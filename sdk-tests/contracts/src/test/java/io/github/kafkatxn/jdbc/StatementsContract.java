@@ -69,6 +69,7 @@ abstract class StatementsContract {
         JdbcTransform<String, String> transform = JdbcTransform.of(shop.database, shop::pay);
         assertThat(transform.groupsWithPositions("orders")).containsOnly("audit", "billing", "shipping");
         assertThat(transform.groupsWithPositions("refunds")).containsOnly("billing");
+        assertThat(transform.positions()).containsOnlyKeys("audit", "billing", "shipping");
     }
 
     @Test

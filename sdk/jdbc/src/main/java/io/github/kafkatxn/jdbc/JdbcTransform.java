@@ -148,12 +148,13 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
      *
      * <p>With the starter, an isolation level that you declare has no effect in a {@code TransactionTemplate}, with
      * AspectJ weaving, and behind a frozen proxy. The level of the pool applies there. If the transaction manager
-     * cannot set the level of a {@code @Transactional} method, the log warns once for each method.
+     * cannot set the level of a {@code @Transactional} method, the processor stops.
      *
      * <p>If such a method declares a stricter level than the pool has, the processor rolls the record back when it
      * reaches that method, and runs it again with that level. So the code before that method runs twice, including a
      * method with {@code REQUIRES_NEW}. Conflicts at the stricter level show as short outages. To avoid both, lock rows
-     * with {@code SELECT ... FOR UPDATE} instead. Giving the connection pool that level also avoids the second run.
+     * with {@code SELECT ... FOR UPDATE} instead. Giving the connection pool that level also avoids the second run. The
+     * processor stops if the repeated record also has a method with another level, or SQL outside of its methods.
      *
      * @param dataSource a connection pool; each lane uses up to {@code parallelism + 1} connections
      * @param handler the application's code
@@ -209,6 +210,11 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
     public Set<String> groupsWithPositions(String topic) {
         String query = "SELECT DISTINCT group_id FROM #positions WHERE topic_name = ? AND next_offset >= 0";
         return readPositions("topic " + topic, sql -> Set.copyOf(sql.query(query, row -> row.getString(1), topic)));
+    }
+
+    @Override
+    public Map<String, Map<TopicIdPartition, Long>> positions() {
+        return readPositions("groups", TopicRows::positions);
     }
 
     @Override

@@ -1,8 +1,11 @@
 package io.github.kafkatxn.jdbc;
 
 import java.sql.SQLException;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
@@ -77,6 +80,32 @@ record TopicRows(String group, String topicId, String topic) {
             commands.put(id, returnCommand(sql.tablePrefix(), group, id));
         }
         return commands;
+    }
+
+    /** {@return the positions of all groups} */
+    static Map<String, Map<TopicIdPartition, Long>> positions(Sql sql) throws SQLException {
+        record Row(String group, TopicIdPartition partition, long offset) {}
+        String query = "SELECT group_id, topic_id, partition_id, topic_name, next_offset FROM #positions"
+                + " WHERE next_offset <> -1";
+        Map<String, Map<TopicIdPartition, Long>> positions = new HashMap<>();
+        for (Row row : sql.query(
+                query,
+                found -> new Row(
+                        found.getString(1),
+                        new TopicIdPartition(parse(found.getString(2)), found.getInt(3), found.getString(4)),
+                        found.getLong(5)))) {
+            positions.computeIfAbsent(row.group, absent -> new HashMap<>()).put(row.partition, row.offset);
+        }
+        return positions;
+    }
+
+    /** An operator may have mistyped an id. Such a row belongs to no topic, and must not block other groups. */
+    private static Uuid parse(String topicId) {
+        try {
+            return Uuid.fromString(topicId);
+        } catch (IllegalArgumentException e) {
+            return Uuid.ZERO_UUID;
+        }
     }
 
     private static String returnCommand(String tablePrefix, String group, String topicId) {

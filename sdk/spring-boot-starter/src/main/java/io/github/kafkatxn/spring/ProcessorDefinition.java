@@ -16,9 +16,9 @@ import io.github.kafkatxn.processor.ProcessorBuilder;
  * <p>Each processor needs the property {@code kafka-txn.processors.<bean>.group-id}. Do not change it: a new group
  * processes all records again, or skips them if its offset reset is {@code latest}.
  *
- * <p>With a {@code JdbcTransform}, the starter detects such a change. The start fails if the group has no positions for
- * a topic, but a group {@code <application>.*} or {@code *.<bean>} has, and no processor of the application uses that
- * group. To confirm a second group, list its id in {@code other-groups}.
+ * <p>With a {@code JdbcTransform}, the starter detects such a change. The start fails if the group has no positions,
+ * but a group that no processor of the application uses has positions for one of its topics. To confirm a second group,
+ * list the other id in {@code other-groups}.
  *
  * <p>The starter does not start a bean of the type {@code ExactlyOnceProcessor}. Of the errors of the preflight check,
  * only a renamed group fails the start of the application.

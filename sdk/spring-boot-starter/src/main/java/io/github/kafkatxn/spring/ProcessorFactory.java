@@ -50,6 +50,8 @@ final class ProcessorFactory {
                     .formerGroups(group -> properties.formerGroups().contains(group)
                             || (groupIds.looksFormer(group, name)
                                     && !properties.otherGroups().contains(group)))
+                    .otherGroups(group -> groupIds.isCurrent(group)
+                            || properties.otherGroups().contains(group))
                     .listener(listener);
             instrumentation.addTo(name, builder);
             definition.define(builder);

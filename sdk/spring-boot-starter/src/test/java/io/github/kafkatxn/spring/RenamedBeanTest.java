@@ -70,13 +70,22 @@ class RenamedBeanTest {
     }
 
     @Test
-    void anotherBeanAndAnotherApplicationMayShareTheDatabase() {
+    void anotherBeanMayShareTheDatabaseAndAnotherApplicationMustConfirmIt() {
         assertBooks(
                 application("bank", "audit", "deposits")
                         .withPropertyValues("kafka-txn.processors.deposits.auto-startup=false"),
                 "deposits 1",
                 "audit 1");
-        assertBooks(application("banking", "report"), "deposits 1", "audit 1", "report 1");
+        ApplicationContextRunner other = application("banking", "report");
+        other.run(context -> assertThat(context)
+                .getFailure()
+                .rootCause()
+                .hasMessageContaining("other-groups=bank.audit,bank.deposits"));
+        assertBooks(
+                other.withPropertyValues("kafka-txn.processors.report.other-groups=bank.audit,bank.deposits"),
+                "deposits 1",
+                "audit 1",
+                "report 1");
     }
 
     private void assertBooks(ApplicationContextRunner application, String... entries) {

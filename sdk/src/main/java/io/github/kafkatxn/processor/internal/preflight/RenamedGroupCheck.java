@@ -1,13 +1,16 @@
 package io.github.kafkatxn.processor.internal.preflight;
 
 import io.github.kafkatxn.internal.time.Deadline;
+import io.github.kafkatxn.processor.DatabaseTransform;
 import io.github.kafkatxn.result.PreflightProblem;
 import io.github.kafkatxn.result.PreflightProblem.Severity;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -17,38 +20,47 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.config.ConfigException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Detects a new group that is about to apply a topic to a database to which another group has applied it. Positions
  * belong to a group, so a renamed group would apply each record again. One processor has one instance. Thread-safe.
+ *
+ * <p>A group with any position is not new. Two services that share a database meet each new topic one after the other,
+ * and the second must not stop. So the check covers all topics of a database before the first record, whose position
+ * would hide a rename.
  */
 public final class RenamedGroupCheck {
-    /** The prefix of the message if the other group is a former group of the processor. */
+    /** The prefix of each refusal. */
     public static final String RENAMED = "The group id seems to have changed. ";
-
-    private static final Logger LOG = LoggerFactory.getLogger("io.github.kafkatxn.processor.Processor");
 
     private static final int MAX_THREADS = 16;
 
     private final String group;
     private final Predicate<String> isFormerGroup;
-    private final Predicate<String> hasDatabase;
-    private final Function<String, Set<String>> query;
+    private final Predicate<String> isOtherGroup;
+    private final Function<String, Optional<DatabaseTransform<?, ?>>> databaseOf;
+    private final GroupHandover handover;
     private final Set<String> passedTopics = ConcurrentHashMap.newKeySet();
+    private final Set<DatabaseTransform<?, ?>> passedTransforms = ConcurrentHashMap.newKeySet();
 
-    /** @param query for an input topic with a database, reads the groups that have positions for it */
+    /** @param topics those that this group takes over from former groups */
+    private record Verdict(Set<String> topics, Optional<String> refusal) {}
+
+    /** @param databaseOf the transform of an input topic; empty for other topics, and without a database */
     public RenamedGroupCheck(
             String group,
             Predicate<String> isFormerGroup,
-            Predicate<String> hasDatabase,
-            Function<String, Set<String>> query) {
+            Predicate<String> isOtherGroup,
+            Function<String, Optional<DatabaseTransform<?, ?>>> databaseOf,
+            GroupHandover handover) {
         this.group = group;
         this.isFormerGroup = isFormerGroup;
-        this.hasDatabase = hasDatabase;
-        this.query = query;
+        this.isOtherGroup = isOtherGroup;
+        this.databaseOf = databaseOf;
+        this.handover = handover;
     }
 
     /** The topic was deleted. */
@@ -60,29 +72,51 @@ public final class RenamedGroupCheck {
      * Must return before the processor applies a record of the topic. Queries the database until the topic has passed
      * once, and throws the exception of a failed query.
      *
-     * @throws ConfigException if a former group has positions for the topic, and this group has none
+     * @throws ConfigException if this group could apply the records of another group again
      */
     public void require(String topic) {
         if (passedTopics.contains(topic)) {
             return;
         }
-        Optional<PreflightProblem> problem = find(topic);
-        if (problem.isPresent() && problem.get().severity() == Severity.ERROR) {
-            throw new ConfigException(problem.get().message());
+        databaseOf.apply(topic).ifPresent(database -> {
+            Set<String> groups = database.groupsWithPositions(topic);
+            if (!groups.contains(group)
+                    && (!passedTransforms.contains(database) || groups.stream().anyMatch(isFormerGroup))) {
+                require(database);
+            }
+        });
+        passedTopics.add(topic);
+    }
+
+    /** The same for all topics that the processor applies to the database of this transform. */
+    public void require(DatabaseTransform<?, ?> database) {
+        Verdict verdict = judge(database);
+        if (verdict.refusal.isPresent()) {
+            throw new ConfigException(verdict.refusal.get());
         }
-        if (passedTopics.add(topic)) {
-            problem.ifPresent(warning -> LOG.warn("{}", warning.message()));
-        }
+        passedTransforms.add(database);
+        passedTopics.addAll(verdict.topics);
     }
 
     /**
-     * Starts to check these topics. The queries run on other threads, because each can wait forever for a connection.
+     * Starts to check the databases of these topics. The queries run on other threads, because each can wait forever
+     * for a connection.
      *
      * @return waits for the problems, at most until the deadline
      */
     Supplier<List<PreflightProblem>> start(Set<String> topics, Deadline deadline) {
         Map<String, FutureTask<Optional<PreflightProblem>>> checks = new TreeMap<>();
-        topics.stream().filter(hasDatabase).forEach(topic -> checks.put(topic, new FutureTask<>(() -> find(topic))));
+        Set<DatabaseTransform<?, ?>> transforms = new HashSet<>();
+        for (String topic : new TreeSet<>(topics)) {
+            databaseOf
+                    .apply(topic)
+                    .filter(transforms::add)
+                    .ifPresent(database -> checks.put(
+                            topic,
+                            new FutureTask<>(() -> judge(database)
+                                    .refusal
+                                    .map(message -> new PreflightProblem(Severity.ERROR, message)))));
+        }
         for (int i = 0; i < Math.min(checks.size(), MAX_THREADS); i++) {
             // A task runs only once, so each thread skips the tasks that another one has begun.
             Thread thread = new Thread(
@@ -95,6 +129,7 @@ public final class RenamedGroupCheck {
         }
         return () -> checks.entrySet().stream()
                 .flatMap(check -> await(check.getKey(), check.getValue(), deadline).stream())
+                .distinct()
                 .toList();
     }
 
@@ -115,35 +150,67 @@ public final class RenamedGroupCheck {
                 Severity.WARNING, "Cannot check the positions of the topic " + topic + ": " + reason));
     }
 
-    private Optional<PreflightProblem> find(String topic) {
-        Set<String> groups = hasDatabase.test(topic) ? query.apply(topic) : Set.of();
-        if (groups.isEmpty() || groups.contains(group)) {
-            return Optional.empty();
+    private Verdict judge(DatabaseTransform<?, ?> database) {
+        Map<String, Map<TopicIdPartition, Long>> positions = new TreeMap<>(database.positions());
+        Map<TopicIdPartition, Long> own = positions.getOrDefault(group, Map.of());
+        Set<String> ownTopics = appliedTopics(own, database);
+        Set<String> unknown = new TreeSet<>();
+        Set<String> ofUnknown = new TreeSet<>();
+        Map<String, Map<TopicIdPartition, Long>> former = new TreeMap<>();
+        Set<String> ofFormer = new TreeSet<>();
+        positions.forEach((other, rows) -> {
+            Set<String> topics = appliedTopics(rows, database);
+            topics.removeAll(ownTopics);
+            if (topics.isEmpty()) {
+                return;
+            }
+            if (isFormerGroup.test(other)) {
+                former.put(other, rows);
+                ofFormer.addAll(topics);
+            } else if (own.isEmpty() && !isOtherGroup.test(other)) {
+                unknown.add(other);
+                ofUnknown.addAll(topics);
+            }
+        });
+        if (!unknown.isEmpty()) {
+            return new Verdict(Set.of(), Optional.of(ofUnknownGroups(ofUnknown, unknown)));
         }
-        List<String> all = groups.stream().sorted().toList();
-        List<String> former = all.stream().filter(isFormerGroup).toList();
-        return Optional.of(former.isEmpty() ? warning(topic, all) : error(topic, former));
+        Optional<String> obstacle = former.isEmpty() ? Optional.empty() : handover.obstacle(ofFormer, former);
+        return new Verdict(ofFormer, obstacle.map(step -> ofFormerGroups(ofFormer, former.keySet(), step)));
     }
 
-    private PreflightProblem warning(String topic, List<String> others) {
-        return new PreflightProblem(
-                Severity.WARNING,
-                finding(topic, others) + " If you have renamed the group, stop the processor and use the old id."
-                        + " If you want a second group, ignore this warning; it ends when the group has applied a record");
+    /** {@return the topics with a position that this processor applies to the same database} */
+    private Set<String> appliedTopics(Map<TopicIdPartition, Long> positions, DatabaseTransform<?, ?> database) {
+        return positions.entrySet().stream()
+                .filter(position -> position.getValue() >= 0)
+                .map(position -> position.getKey().topic())
+                .distinct()
+                .filter(topic -> databaseOf
+                        .apply(topic)
+                        .filter(used -> used.storage().equals(database.storage()))
+                        .isPresent())
+                .collect(Collectors.toCollection(HashSet::new));
     }
 
-    private PreflightProblem error(String topic, List<String> former) {
-        return new PreflightProblem(
-                Severity.ERROR,
-                RENAMED + finding(topic, former) + " To continue at these positions, keep the old id (Spring Boot:"
-                        + " set the processor's property group-id=" + String.join(" or ", former) + ")."
-                        + " To confirm a second group, exclude the other id from formerGroups (Spring Boot: set the"
-                        + " processor's property other-groups=" + String.join(",", former) + ")");
+    private String ofUnknownGroups(Set<String> topics, Set<String> others) {
+        return finding(topics, others) + " To finish a rename, name the old id in formerGroups (Spring Boot:"
+                + " former-groups). To confirm a second group, name the other id in otherGroups" + asOthers(others);
     }
 
-    private String finding(String topic, List<String> others) {
-        return "For the topic " + topic + ", the database has no positions of the group " + group + ", but it has"
-                + " positions of " + String.join(" and ", others) + ". A new group applies all records again, or skips"
-                + " the waiting ones if its offset reset is latest.";
+    private String ofFormerGroups(Set<String> topics, Set<String> former, String step) {
+        return finding(topics, former) + " To finish a rename, " + step + ". To confirm a second group, name the"
+                + " other id in otherGroups instead of formerGroups" + asOthers(former);
+    }
+
+    private static String asOthers(Set<String> groups) {
+        return " (Spring Boot: set the processor's property other-groups=" + String.join(",", groups) + ")";
+    }
+
+    private String finding(Set<String> topics, Set<String> others) {
+        return RENAMED + "For the topic " + topics.iterator().next() + ", the database has no positions of the group "
+                + group + ", but it has positions of " + String.join(" and ", others) + ". A new group applies all"
+                + " records again, or skips the waiting ones if its offset reset is latest. To continue at these"
+                + " positions, keep the old id (Spring Boot: set the processor's property group-id="
+                + String.join(" or ", others) + ").";
     }
 }

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.settings;
 
 import io.github.kafkatxn.deadletter.internal.LetterSettings;
+import io.github.kafkatxn.processor.DatabaseTransform;
 import io.github.kafkatxn.processor.Topic;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -136,14 +137,9 @@ public final class InputTopics {
         return isMatched(topic) && pattern.equals(pattern.withMovedRecords());
     }
 
-    /** {@return whether this is an input topic with a database transform} */
-    boolean usesDatabase(String topic) {
-        return contains(topic) && route(topic).usesDatabase();
-    }
-
-    /** {@return the groups that have applied records of a topic that {@link #usesDatabase}} Queries that database. */
-    Set<String> groupsWithPositions(String topic) {
-        return Objects.requireNonNull(route(topic).databaseTransform()).groupsWithPositions(topic);
+    /** {@return the database transform of an input topic; empty for each other topic} */
+    Optional<DatabaseTransform<?, ?>> databaseOf(String topic) {
+        return contains(topic) ? Optional.ofNullable(route(topic).databaseTransform()) : Optional.empty();
     }
 
     public List<TopicTransform<?, ?>> routes() {

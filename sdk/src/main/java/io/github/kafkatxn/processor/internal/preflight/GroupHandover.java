@@ -1,0 +1,138 @@
+package io.github.kafkatxn.processor.internal.preflight;
+
+import io.github.kafkatxn.internal.admin.Answer.Kind;
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.config.ClientSettings;
+import io.github.kafkatxn.internal.time.Deadline;
+import io.github.kafkatxn.processor.OutageException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.AuthorizationException;
+
+/**
+ * Decides whether a renamed group continues exactly where its former groups have stopped. It cannot use their positions
+ * or their stored outputs. So they must have ended, must have committed in Kafka all that they have applied, and must
+ * have given it their offsets. Thread-safe.
+ */
+public final class GroupHandover {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    private final String group;
+    private final Set<String> retryTopics;
+    private final boolean startsAtEarliest;
+    private final Function<Duration, ClientSettings> client;
+
+    /**
+     * @param retryTopics also the replay topic
+     * @param client the settings of an admin client with a timeout
+     */
+    public GroupHandover(
+            String group,
+            Set<String> retryTopics,
+            boolean startsAtEarliest,
+            Function<Duration, ClientSettings> client) {
+        this.group = group;
+        this.retryTopics = retryTopics;
+        this.startsAtEarliest = startsAtEarliest;
+        this.client = client;
+    }
+
+    /**
+     * {@return what is missing before the group may apply these input topics}
+     *
+     * @param former the positions of each former group
+     * @throws OutageException if the brokers do not answer
+     */
+    Optional<String> obstacle(Set<String> topics, Map<String, Map<TopicIdPartition, Long>> former) {
+        try (ClusterAdmin admin = ClusterAdmin.open(client.apply(TIMEOUT))) {
+            return obstacle(admin, topics, former, Deadline.in(TIMEOUT));
+        } catch (AuthorizationException e) {
+            return Optional.of("allow Describe for the groups and their topics (" + e.getMessage() + ")");
+        } catch (KafkaException e) {
+            throw new OutageException("Could not compare the offsets of " + group + " and " + former.keySet(), e);
+        }
+    }
+
+    private Optional<String> obstacle(
+            ClusterAdmin admin,
+            Set<String> topics,
+            Map<String, Map<TopicIdPartition, Long>> former,
+            Deadline deadline) {
+        Set<String> read = new HashSet<>(topics);
+        read.addAll(retryTopics);
+        Map<String, TopicDescription> existing =
+                admin.topics().describe(read, deadline).unless(Kind.MISSING);
+        Map<TopicPartition, Long> own = offsets(admin, group, deadline);
+        Map<TopicPartition, Long> committed = new HashMap<>();
+        Map<TopicPartition, Long> finished = new HashMap<>();
+        Set<String> recreated = new HashSet<>(topics);
+        recreated.retainAll(existing.keySet());
+        for (var each : former.entrySet()) {
+            String old = each.getKey();
+            if (hasMembers(admin, old, deadline)) {
+                return Optional.of("stop the instances of " + old);
+            }
+            Map<TopicPartition, Long> offsets = offsets(admin, old, deadline);
+            for (var position : each.getValue().entrySet()) {
+                TopicPartition partition = position.getKey().topicPartition();
+                TopicDescription topic = existing.get(partition.topic());
+                if (topic == null || !topic.topicId().equals(position.getKey().topicId())) {
+                    continue;
+                }
+                recreated.remove(partition.topic());
+                if (position.getValue() < 0) {
+                    continue;
+                }
+                // The brokers delete the offsets of the former group after some days.
+                if (offsets.getOrDefault(partition, own.getOrDefault(partition, 0L)) < position.getValue()) {
+                    return Optional.of("start and stop " + old + " once more, because it has applied " + partition
+                            + " up to offset " + position.getValue() + ", but has no such offset in Kafka");
+                }
+                finished.merge(partition, position.getValue(), Math::max);
+            }
+            offsets.forEach((partition, offset) -> committed.merge(partition, offset, Math::max));
+        }
+        if (!recreated.isEmpty()) {
+            return Optional.of("first let the old group apply a record of " + recreated + ", because its positions"
+                    + " belong to a deleted topic or to another cluster");
+        }
+        committed.forEach((partition, offset) -> finished.merge(partition, offset, Math::max));
+        return finished.entrySet().stream()
+                .filter(end -> topics.contains(end.getKey().topic()))
+                .filter(end -> {
+                    long offset = own.getOrDefault(end.getKey(), startsAtEarliest ? 0L : -1L);
+                    // A later offset can be one that the processor has committed at its own start.
+                    boolean skips = offset > end.getValue() && !startsAtEarliest && committed.containsKey(end.getKey());
+                    return offset < end.getValue() || skips;
+                })
+                .findFirst()
+                .map(end -> "give the group " + group + " the offsets of the old one, such as " + end.getValue()
+                        + " for " + end.getKey());
+    }
+
+    private static boolean hasMembers(ClusterAdmin admin, String group, Deadline deadline) {
+        return admin.groups()
+                .describe(group, false, deadline)
+                .unless(Kind.MISSING)
+                .filter(described -> !described.members().isEmpty())
+                .isPresent();
+    }
+
+    private static Map<TopicPartition, Long> offsets(ClusterAdmin admin, String group, Deadline deadline) {
+        Map<TopicPartition, OffsetAndMetadata> stored =
+                admin.groups().offsets(group, deadline).unless(Kind.MISSING).orElse(Map.of());
+        Map<TopicPartition, Long> offsets = new HashMap<>();
+        stored.forEach((partition, offset) -> offsets.put(partition, offset.offset()));
+        return offsets;
+    }
+}
