@@ -5,6 +5,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.Statement;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
@@ -15,11 +16,13 @@ final class ConnectionGuard {
 
     private final Connection connection;
     private final String topic;
+    private final Runnable beforeStatement;
     private @Nullable ConfigException forbiddenCall;
 
-    ConnectionGuard(Connection connection, String topic) {
+    ConnectionGuard(Connection connection, String topic, Runnable beforeStatement) {
         this.connection = connection;
         this.topic = topic;
+        this.beforeStatement = beforeStatement;
     }
 
     private @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
@@ -49,6 +52,9 @@ final class ConnectionGuard {
                     name,
                     "Other records use the same connection, so name the schema in the SQL instead,"
                             + " as in tenant.accounts");
+        }
+        if (Statement.class.isAssignableFrom(method.getReturnType())) {
+            beforeStatement.run();
         }
         try {
             return method.invoke(connection, arguments);

@@ -50,7 +50,7 @@ final class PartitionTransaction<K, V> implements DatabaseTransaction<K, V> {
         this.handler = handler;
         this.limit = limit;
         this.sql = new Sql(transaction.connection(), database.tablePrefix);
-        this.guard = new ConnectionGuard(sql.connection(), rows.topic());
+        this.guard = new ConnectionGuard(sql.connection(), rows.topic(), transaction::beforeStatement);
     }
 
     /** Locks the position. Ends the transaction if that fails, or if the partition has no row yet. */

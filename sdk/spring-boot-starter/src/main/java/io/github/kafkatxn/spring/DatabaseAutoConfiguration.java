@@ -153,8 +153,14 @@ public final class DatabaseAutoConfiguration {
     @Bean
     @Lazy(false)
     @ConditionalOnProperty(OUTBOX_NAME)
-    KafkaManagerWarning kafkaTxnKafkaManagerWarning(ConfigurableListableBeanFactory beans) {
-        return new KafkaManagerWarning(beans);
+    KafkaManagerCheck kafkaTxnKafkaManagerCheck(ConfigurableListableBeanFactory beans) {
+        return new KafkaManagerCheck(beans);
+    }
+
+    @Bean
+    @ConditionalOnProperty(OUTBOX_NAME)
+    static LateSendCheck kafkaTxnLateSendCheck() {
+        return new LateSendCheck();
     }
 
     @Bean

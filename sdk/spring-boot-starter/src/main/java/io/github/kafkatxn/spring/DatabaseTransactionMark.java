@@ -1,8 +1,10 @@
 package io.github.kafkatxn.spring;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.PriorityOrdered;
@@ -30,6 +32,13 @@ final class DatabaseTransactionMark implements TransactionSynchronization, Prior
     private final @Nullable EntityManagerHolder jpa;
     private boolean committed;
     private Runnable beforeSuspend = () -> {};
+    private Runnable lastCheck = () -> {};
+
+    /** The exception of a {@code send} whose record is missing in this transaction. */
+    private @Nullable Throwable failedSend;
+
+    /** The savepoints since that exception. A rollback to one of them keeps the changes that lack their record. */
+    private final List<Object> laterSavepoints = new ArrayList<>();
 
     private DatabaseTransactionMark(
             DataSource dataSource, TransactionStatus status, @Nullable EntityManagerHolder jpa) {
@@ -62,6 +71,18 @@ final class DatabaseTransactionMark implements TransactionSynchronization, Prior
             }
         }
 
+        /**
+         * Follows all synchronizations, whose last ones Spring runs after it has read the mark for rollback. Spring
+         * rolls back after an exception of this method, except after a {@code TransactionException}.
+         */
+        @Override
+        public void beforeCommit(TransactionExecution transaction) {
+            marks().filter(mark -> mark.status.equals(transaction)).forEach(mark -> {
+                mark.lastCheck.run();
+                mark.requireNoFailedSend();
+            });
+        }
+
         private @Nullable EntityManagerHolder entityManager() {
             if (TransactionManagers.HAS_JPA
                     && manager instanceof JpaTransactionManager jpa
@@ -76,15 +97,20 @@ final class DatabaseTransactionMark implements TransactionSynchronization, Prior
     /** {@return the innermost transaction of this thread, if it belongs to the data source and has not ended} */
     static Optional<DatabaseTransactionMark> of(DataSource dataSource) {
         Object key = TransactionManagers.resourceKey(dataSource);
-        if (!TransactionSynchronizationManager.isSynchronizationActive()
-                || !TransactionSynchronizationManager.hasResource(key)) {
+        if (!TransactionSynchronizationManager.hasResource(key)) {
             return Optional.empty();
+        }
+        return marks().filter(open -> open.resourceKey.equals(key) && open.isActive())
+                .findFirst();
+    }
+
+    private static Stream<DatabaseTransactionMark> marks() {
+        if (!TransactionSynchronizationManager.isSynchronizationActive()) {
+            return Stream.empty();
         }
         return TransactionSynchronizationManager.getSynchronizations().stream()
                 .filter(DatabaseTransactionMark.class::isInstance)
-                .map(DatabaseTransactionMark.class::cast)
-                .filter(open -> open.resourceKey.equals(key) && open.isActive())
-                .findFirst();
+                .map(DatabaseTransactionMark.class::cast);
     }
 
     /** Hibernate calls its post-commit listeners before Spring calls {@code afterCommit}. */
@@ -115,6 +141,54 @@ final class DatabaseTransactionMark implements TransactionSynchronization, Prior
                         .filter(name -> !name.startsWith("org.hibernate.proxy."))
                         .anyMatch(name ->
                                 name.startsWith("org.hibernate.") || name.startsWith("org.eclipse.persistence.")));
+    }
+
+    /**
+     * Forbids the commit, because the caller of {@code send} may catch the exception. A caller that rolls back to an
+     * earlier savepoint has undone the changes that belong to the record, and may commit the others.
+     */
+    void sendFailed(Throwable failure) {
+        if (failedSend == null) {
+            failedSend = failure;
+        }
+        // The last flush follows the check before the commit.
+        if (HAS_HIBERNATE && jpa != null && isCalledByJpaProvider()) {
+            HibernateBatch.failFlush(jpa.getEntityManager(), caught(failure));
+        }
+    }
+
+    void requireNoFailedSend() {
+        if (failedSend != null) {
+            throw caught(failedSend);
+        }
+    }
+
+    private static IllegalStateException caught(Throwable failure) {
+        return new IllegalStateException(
+                "The transaction rolls back, because it would commit without a record: OutboxTemplate.send has failed,"
+                        + " and the application has caught the exception. Catch it outside of the @Transactional method."
+                        + " To send another record instead, call that method again",
+                failure);
+    }
+
+    @Override
+    public void savepoint(Object savepoint) {
+        if (failedSend != null) {
+            laterSavepoints.add(savepoint);
+        }
+    }
+
+    @Override
+    public void savepointRollback(Object savepoint) {
+        if (!laterSavepoints.contains(savepoint)) {
+            failedSend = null;
+            laterSavepoints.clear();
+        }
+    }
+
+    /** Sets code that runs after all callbacks before the commit. If it throws, the transaction rolls back. */
+    void lastCheck(Runnable code) {
+        lastCheck = code;
     }
 
     /** Sets code that runs before Spring suspends this transaction. If it throws, the transaction stays active. */

@@ -22,16 +22,23 @@ final class HibernateBatch {
             try {
                 session.getJdbcCoordinator().executeBatch();
             } catch (RuntimeException e) {
-                session.addEventListeners(new FailedFlush(e));
-                entities.getTransaction().setRollbackOnly();
+                failFlush(entities, e);
                 throw e;
             }
         }
     }
 
+    /** Keeps the transaction from committing, also if its last flush is running. Does nothing with another provider. */
+    static void failFlush(EntityManager entities, RuntimeException failure) {
+        if (entities.getDelegate() instanceof SessionImplementor session) {
+            session.addEventListeners(new FailedFlush(failure));
+            entities.getTransaction().setRollbackOnly();
+        }
+    }
+
     /**
-     * Fails the flush even if the entity listener catches the exception of the batch. The mark for rollback is not
-     * enough, because a commit checks it only before its flush.
+     * Fails the flush even if the entity listener catches the exception. The mark for rollback is not enough, because a
+     * commit checks it only before its flush.
      */
     private static final class FailedFlush implements SessionEventListener {
         private static final long serialVersionUID = 1L;

@@ -20,7 +20,7 @@ import org.springframework.transaction.interceptor.TransactionAttributeSource;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
 
 /**
- * Passes each {@code @Transactional} method that joins the transaction of a record to its {@link RecordIsolation}. Runs
+ * Passes each {@code @Transactional} method that joins the transaction of a record to its {@link JoinedMethods}. Runs
  * directly inside of Spring's interceptor, which has then joined, suspended or begun a transaction. Thread-safe.
  */
 final class IsolationInterceptor implements MethodInterceptor {
@@ -32,26 +32,24 @@ final class IsolationInterceptor implements MethodInterceptor {
 
     @Override
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
-        RecordIsolation isolation = RecordIsolation.ofOutermostMethod();
+        JoinedMethods joined = JoinedMethods.ofOutermostMethod();
         TransactionAttributeSource source = spring.getTransactionAttributeSource();
-        if (isolation == null || source == null) {
+        if (joined == null || source == null) {
             return call.proceed();
         }
         Object target = call.getThis();
         TransactionDefinition method = source.getTransactionAttribute(
                 call.getMethod(), target == null ? null : AopUtils.getTargetClass(target));
-        return method != null && hasJoined(method, isolation)
-                ? isolation.run(call, method.getIsolationLevel())
-                : call.proceed();
+        return method != null && hasJoined(method, joined) ? joined.run(call, method) : call.proceed();
     }
 
     /** Elsewhere, a method with SUPPORTS leaves the choice of the level to the methods that it calls. */
-    private static boolean hasJoined(TransactionDefinition method, RecordIsolation isolation) {
+    private static boolean hasJoined(TransactionDefinition method, JoinedMethods joined) {
         try {
             var status = TransactionAspectSupport.currentTransactionStatus();
             return status.hasTransaction()
                     && !status.isNewTransaction()
-                    && isolation.appliesTo(status)
+                    && joined.includes(status)
                     && method.getPropagationBehavior() != TransactionDefinition.PROPAGATION_SUPPORTS;
         } catch (NoTransactionException e) {
             // The method has a reactive transaction manager.

@@ -13,9 +13,9 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
  * Adds records to the {@link Outbox} in the current {@code @Transactional} method. Its exceptions are unchecked, so
- * Spring rolls the transaction back. If your method catches such an exception, the transaction can commit without the
- * record. The bean needs {@code kafka-txn.outbox.name}. Inject it without {@code @Lazy}, also into an entity listener.
- * Thread-safe.
+ * Spring rolls the transaction back. If your method catches such an exception, the commit fails with an
+ * {@code IllegalStateException}, unless a {@code NESTED} transaction around the call has rolled back. The bean needs
+ * {@code kafka-txn.outbox.name}. Inject it without {@code @Lazy}, also into an entity listener. Thread-safe.
  *
  * <p>Each flush checks all loaded entities. To change thousands of entities, load them in pages, and call
  * {@code flush()} and {@code clear()} of the {@code EntityManager} after each page.
@@ -26,10 +26,12 @@ import org.springframework.jdbc.core.JdbcTemplate;
  * another JPA provider, they have that order only if you lock the row before you call {@code send}.
  *
  * <p>After the commit, for example in {@code afterCommit} or in a post-commit listener of Hibernate, {@code send}
- * throws an exception. <strong>In a {@code @TransactionalEventListener} with the default phase, Spring only logs this
- * exception: the request succeeds, and the record is not sent.</strong> Use a plain {@code @EventListener}, which runs
- * inside the transaction. Do not use the phase {@code BEFORE_COMMIT}. Spring silently skips a listener of that phase if
- * the event is published during the commit, for example by an entity listener or another listener of that phase.
+ * throws an exception. In a {@code @TransactionalEventListener}, Spring would only log this exception. So the start
+ * fails if such a listener, or one of its private methods, calls {@code send} without a transaction of its own.
+ * <strong>The start cannot see a call in a lambda or in another class:</strong> the request then succeeds, and the
+ * record is not sent. Use a plain {@code @EventListener}, which runs inside the transaction. Do not use the phase
+ * {@code BEFORE_COMMIT}. Spring silently skips a listener of that phase if the event is published during the commit,
+ * for example by an entity listener or another listener of that phase.
  *
  * <h2>Start and stop of the relay</h2>
  *
@@ -62,8 +64,8 @@ public final class OutboxTemplate {
      * change the same row send their records in the order of the changes.
      *
      * <p>The flush can wait for row locks. The insert has a query timeout of 10 seconds; if the database does not
-     * respond, only the socket timeout of its driver ends the wait. This method never waits for Kafka. The timestamp of
-     * the record is the time at which the relay sends it.
+     * respond, only the socket timeout of its driver ends the wait. This method does not wait for Kafka to receive the
+     * record. The timestamp of the record is the time at which the relay sends it.
      *
      * @param topic the topic to write to
      * @param key the key, or null
@@ -72,8 +74,8 @@ public final class OutboxTemplate {
      * @param <V> value type
      * @throws IllegalStateException if this thread has no open transaction of the primary {@code DataSource}, for
      *     example in {@code TransactionSynchronization.afterCommit}; if a transaction of another transaction manager
-     *     has begun inside that transaction and is still open; or if the {@code Database} bean has another
-     *     {@code DataSource}
+     *     has begun inside that transaction and is still open; if the {@code Database} bean has another
+     *     {@code DataSource}; or if a routing {@code DataSource} has chosen a database without a relay
      * @throws RuntimeException if the record cannot be serialized or stored
      */
     public <K, V> void send(Topic<K, V> topic, @Nullable K key, @Nullable V value) {
@@ -99,6 +101,16 @@ public final class OutboxTemplate {
                                         + " begun later. If spring.kafka.producer.transaction-id-prefix is set, declare the"
                                         + " transaction manager of the database as a @Primary bean named transactionManager. Otherwise"
                                         + " @Transactional uses the one for Kafka. With JPA, it must be a JpaTransactionManager"));
+        try {
+            store(transaction, topic, record);
+        } catch (Throwable e) {
+            // A serializer in Kotlin can throw a checked exception.
+            transaction.sendFailed(e);
+            throw e;
+        }
+    }
+
+    private <K, V> void store(DatabaseTransactionMark transaction, Topic<K, V> topic, ProducerRecord<K, V> record) {
         Outbox target = outbox.get();
         Object relayed = TransactionManagers.resourceKey(target.dataSource());
         if (!relayed.equals(TransactionManagers.resourceKey(dataSource))) {

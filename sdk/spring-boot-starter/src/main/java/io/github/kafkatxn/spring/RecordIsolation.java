@@ -1,93 +1,94 @@
 package io.github.kafkatxn.spring;
 
-import io.github.kafkatxn.internal.failure.IsolationNeededException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.function.Predicate;
-import org.aopalliance.intercept.MethodInvocation;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.annotation.Isolation;
 
 /**
- * Keeps a method from running in a {@link SpringTransaction} whose isolation level is weaker than the method declares.
- * Only the outermost method counts, because that one would begin the transaction without a processor. Only the thread
- * of the transaction uses an instance.
+ * Decides whether code may run at the isolation level of a {@link SpringTransaction}. Only the thread of the
+ * transaction uses an instance.
  *
- * <p>The whole record is repeated with the level. Deposits with {@code SERIALIZABLE} need that, and so does a total
- * from a read-only snapshot. But it harms a record that locks and sums after a {@code REPEATABLE_READ} lookup, and a
- * circuit breaker around the method counts the exception. No rule suits all four programs, so a warning names the
- * method, and the edit that repairs the last two.
+ * <p>If a method declares a stricter level, the whole record is repeated with it. Deposits with {@code SERIALIZABLE}
+ * need that, and so does a total from a read-only snapshot. But a record that locks and sums after a
+ * {@code REPEATABLE_READ} lookup would then read a stale sum. No level suits each record with two, so the processor
+ * refuses such a record, and the application must choose.
  */
 final class RecordIsolation {
-    private static final ThreadLocal<@Nullable RecordIsolation> CURRENT = new ThreadLocal<>();
+    private static final int OF_POOL = TransactionDefinition.ISOLATION_DEFAULT;
 
-    private final @Nullable RecordIsolation outer = CURRENT.get();
-    private final IsolationLevels levels;
+    private record Use(String code, int level) {
+        @Override
+        public String toString() {
+            // A driver can have levels of its own, which have only a number.
+            String name = Stream.of(Isolation.values())
+                    .filter(each -> each.value() == level)
+                    .map(Isolation::name)
+                    .findFirst()
+                    .orElse(Integer.toString(level));
+            return code + (level == OF_POOL ? " expects the level of the pool" : " declares " + name);
+        }
+    }
+
     private final int requested;
     private final Connection connection;
-    private final Predicate<TransactionStatus> hasConnection;
 
     /** The level of the connection, once a method has needed it. Reading it can cost a request. */
     private @Nullable Integer actual;
 
+    private @Nullable Use first;
     private OptionalInt needed = OptionalInt.empty();
-    private boolean inMethod;
     private boolean committing;
 
-    /** @param hasConnection whether the transaction of a method has the connection of the record */
-    RecordIsolation(
-            IsolationLevels levels, int requested, Connection connection, Predicate<TransactionStatus> hasConnection) {
-        this.levels = levels;
+    /** @param requested a level only in the repeat of a record, which has the transaction to itself */
+    RecordIsolation(int requested, Connection connection) {
         this.requested = requested;
         this.connection = connection;
-        this.hasConnection = hasConnection;
     }
 
-    void bind() {
-        CURRENT.set(this);
-    }
-
-    void unbind() {
-        CURRENT.set(outer);
-    }
-
-    /** {@return null if this thread has no transaction of the library, or a method that has joined it runs} */
-    static @Nullable RecordIsolation ofOutermostMethod() {
-        RecordIsolation current = CURRENT.get();
-        return current != null && !current.inMethod ? current : null;
-    }
-
-    /** {@return whether a method with this status runs in the transaction of the record} */
-    boolean appliesTo(TransactionStatus method) {
-        return hasConnection.test(method);
-    }
-
-    /** Runs a method that declares this level, unless the record must be repeated for it. */
-    @Nullable
-    Object run(MethodInvocation call, int level) throws Throwable {
-        requireSufficient();
-        if (level != TransactionDefinition.ISOLATION_DEFAULT && level > actual()) {
-            if (committing) {
-                levels.warnOfWeakerLevel(call.getMethod(), "it is called during or after the commit");
-            } else if (level <= requested || !levels.isSupported(level)) {
-                levels.unsupported(level);
-                levels.warnOfWeakerLevel(
-                        call.getMethod(), "the transaction manager or the driver does not set that level");
-            } else {
-                levels.warnOfFirstRepeat(call.getMethod(), level);
-                needed = OptionalInt.of(level);
-                throw new IsolationNeededException();
+    /**
+     * {@return why code that expects this level can never run in this record} Afterwards, {@link #needed} says whether
+     * it can run only in a repeat.
+     */
+    Optional<String> admit(String code, int level) {
+        Use use = new Use(code, level);
+        if (requested != OF_POOL && !committing) {
+            if (first == null) {
+                first = use;
+            } else if (first.level != level) {
+                return Optional.of(twoLevels(first, use));
             }
         }
-        inMethod = true;
-        try {
-            return call.proceed();
-        } finally {
-            inMethod = false;
+        if (level == OF_POOL || level <= actual()) {
+            return Optional.empty();
         }
+        if (committing) {
+            return Optional.of(tooWeak(use, "it is called during or after the commit"));
+        }
+        if (level <= requested) {
+            return Optional.of(tooWeak(use, "the transaction manager or the driver does not set that level"));
+        }
+        needed = OptionalInt.of(level);
+        return Optional.empty();
+    }
+
+    private static String twoLevels(Use one, Use other) {
+        return "A record of a JdbcTransform has two isolation levels: " + one + ", and " + other
+                + ". Both share one transaction, in which reads after a lock can be stale at the stricter level. Put the"
+                + " body of the transform, with any circuit breaker, into one @Transactional method with the level that"
+                + " the record needs. That method must belong to another bean than its caller, and declare the"
+                + " isolation, because the levels of inner methods are then ignored";
+    }
+
+    private static String tooWeak(Use use, String reason) {
+        return "In a JdbcTransform, " + use + ", but would run with a weaker isolation level, because " + reason
+                + ". Remove its isolation and lock its rows with SELECT ... FOR UPDATE, or set the level on the"
+                + " connection pool";
     }
 
     private int actual() {
@@ -101,16 +102,8 @@ final class RecordIsolation {
         }
     }
 
-    /** Throws the exception of a refused method again, because the transform may have caught it. */
-    void requireSufficient() {
-        if (needed.isPresent()) {
-            throw new IsolationNeededException();
-        }
-    }
-
-    /** No check follows, so the transaction could commit without a refused method. Later methods therefore run. */
+    /** The record can no longer be repeated. */
     void beginCommit() {
-        requireSufficient();
         committing = true;
     }
 

@@ -38,6 +38,8 @@ final class SpringTransaction implements JdbcTransaction {
     private final Connection connection;
     private final NetworkTimeout networkTimeout;
     private final RecordIsolation isolation;
+    private final JoinedMethods methods;
+    private final Optional<DatabaseTransactionMark> mark;
     private boolean committed;
     private @Nullable Exception failureAfterCommit;
 
@@ -50,15 +52,17 @@ final class SpringTransaction implements JdbcTransaction {
     /** The current record has called a method that runs outside of this transaction. */
     private boolean suspended;
 
-    SpringTransaction(PlatformTransactionManager manager, DataSource dataSource, IsolationLevels levels, int level)
-            throws SQLException {
+    SpringTransaction(PlatformTransactionManager manager, DataSource dataSource, int level) throws SQLException {
         this.manager = manager;
         this.resourceKey = TransactionManagers.resourceKey(dataSource);
         this.status = begin(manager, level);
         try {
-            this.holder = activeHolder();
+            this.holder = activeHolder(level != DEFAULT_ISOLATION);
             this.connection = holder.getConnection();
             this.networkTimeout = new NetworkTimeout(connection);
+            this.isolation = new RecordIsolation(level, connection);
+            this.methods =
+                    new JoinedMethods(isolation, new RecordTenant(dataSource, manager), this::sharesConnectionWith);
         } catch (SQLException | RuntimeException | Error e) {
             // Hibernate may connect only now, and fail. Without a rollback, later @Transactional methods of this
             // thread would join this transaction, which never commits.
@@ -71,15 +75,20 @@ final class SpringTransaction implements JdbcTransaction {
         }
         // Without this call, the holder would release the connection after each statement of a JdbcTemplate.
         holder.requested();
-        this.isolation = new RecordIsolation(levels, level, connection, this::sharesConnectionWith);
-        isolation.bind();
-        DatabaseTransactionMark.of(dataSource)
-                .ifPresent(open -> open.beforeSuspend(() -> {
-                    // A catch block must not commit a failure that has not happened.
-                    isolation.requireSufficient();
-                    suspended = true;
-                    requireOwnTransactionIfSuspended();
-                }));
+        if (holder instanceof ActiveHolder active) {
+            active.beforeUse = methods::beforeStatement;
+        }
+        methods.bind();
+        this.mark = DatabaseTransactionMark.of(dataSource);
+        mark.ifPresent(open -> {
+            open.lastCheck(methods::requireNoRefusal);
+            open.beforeSuspend(() -> {
+                // A catch block must not commit a failure that has not happened.
+                methods.requireAllHaveRun();
+                suspended = true;
+                requireOwnTransactionIfSuspended();
+            });
+        });
     }
 
     private static TransactionStatus begin(PlatformTransactionManager manager, int level) {
@@ -89,25 +98,41 @@ final class SpringTransaction implements JdbcTransaction {
         try {
             return manager.getTransaction(definition);
         } catch (InvalidIsolationLevelException e) {
-            // RecordIsolation warns when the method runs.
+            // RecordIsolation refuses the method.
             definition.setIsolationLevel(TransactionDefinition.ISOLATION_DEFAULT);
             return manager.getTransaction(definition);
         }
     }
 
-    private ConnectionHolder activeHolder() {
+    /** The holder of an open transaction. A {@code JdbcTemplate} requests its connection for each statement. */
+    private static final class ActiveHolder extends ConnectionHolder {
+        Runnable beforeUse = () -> {};
+
+        ActiveHolder(Connection connection) {
+            super(connection, true);
+        }
+
+        @Override
+        public void requested() {
+            beforeUse.run();
+            super.requested();
+        }
+    }
+
+    /** @param watchesStatements whether the holder must be an {@link ActiveHolder} */
+    private ConnectionHolder activeHolder(boolean watchesStatements) {
         if (!(TransactionSynchronizationManager.getResource(resourceKey) instanceof ConnectionHolder bound)) {
             throw new ConfigException(
                     "The transaction manager " + manager.getClass().getName()
                             + " does not share its JDBC connection. Give it a JpaDialect that does,"
                             + " such as HibernateJpaDialect");
         }
-        if (manager instanceof DataSourceTransactionManager) {
+        if (manager instanceof DataSourceTransactionManager && !watchesStatements) {
             return bound;
         }
         // JPA does not mark its connection as part of a transaction. So a JdbcTransactionManager of the same data
         // source would not join, but would commit the changes of the record without its position.
-        ConnectionHolder active = new ConnectionHolder(bound.getConnection(), true);
+        ConnectionHolder active = new ActiveHolder(bound.getConnection());
         Date deadline = bound.getDeadline();
         if (deadline != null) {
             active.setTimeoutInMillis(
@@ -157,9 +182,15 @@ final class SpringTransaction implements JdbcTransaction {
         return networkTimeout;
     }
 
+    @Override
+    public void beforeStatement() {
+        methods.beforeStatement();
+    }
+
     /** Spring binds each connection that a {@code JdbcTemplate} takes during a transaction to the thread. */
     @Override
     public void checkParticipants(Connection transformConnection) {
+        methods.requireNoRefusal();
         TransactionSynchronizationManager.getResourceMap().forEach((key, resource) -> {
             if (resource instanceof ConnectionHolder used
                     && !TransactionManagers.resourceKey(key).equals(resourceKey)
@@ -214,8 +245,9 @@ final class SpringTransaction implements JdbcTransaction {
     }
 
     private void requireNoIgnoredFailure() {
-        isolation.requireSufficient();
+        methods.requireAllHaveRun();
         requireOwnTransactionIfSuspended();
+        mark.ifPresent(DatabaseTransactionMark::requireNoFailedSend);
         if (status.isRollbackOnly() || holder.isRollbackOnly()) {
             throw new IllegalStateException("A @Transactional method has failed, and Spring has marked the transaction"
                     + " as rollback-only, but the processor has not received the exception. If your code catches the"
@@ -269,8 +301,7 @@ final class SpringTransaction implements JdbcTransaction {
     @Override
     public void runLast(Runnable statements) {
         if (!hasCallbacks()) {
-            isolation.beginCommit();
-            shared = false;
+            beginCommit();
             statements.run();
             return;
         }
@@ -278,8 +309,7 @@ final class SpringTransaction implements JdbcTransaction {
             @Override
             public void beforeCommit(boolean readOnly) {
                 writeEntities();
-                isolation.beginCommit();
-                shared = false;
+                beginCommit();
                 statements.run();
             }
 
@@ -295,6 +325,12 @@ final class SpringTransaction implements JdbcTransaction {
         });
     }
 
+    private void beginCommit() {
+        methods.requireAllHaveRun();
+        isolation.beginCommit();
+        shared = false;
+    }
+
     @Override
     public void commit() {
         if (hasCallbacks()) {
@@ -306,10 +342,13 @@ final class SpringTransaction implements JdbcTransaction {
         } catch (Exception e) {
             // A callback in Kotlin can throw a checked exception.
             if (!committed) {
+                methods.requireNoRefusal();
                 throw e;
             }
             failureAfterCommit = e;
         }
+        // After a commit, the next start sends the stored outputs.
+        methods.requireNoRefusal();
     }
 
     @Override
@@ -319,7 +358,7 @@ final class SpringTransaction implements JdbcTransaction {
 
     @Override
     public void close() throws SQLException {
-        isolation.unbind();
+        methods.unbind();
         shared = false;
         if (!status.isCompleted()) {
             checkConnection();

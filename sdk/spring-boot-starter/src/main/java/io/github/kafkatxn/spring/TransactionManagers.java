@@ -2,7 +2,6 @@ package io.github.kafkatxn.spring;
 
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.jdbc.internal.ManagedDataSources;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -11,19 +10,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.kafka.transaction.KafkaTransactionManager;
 import org.springframework.orm.jpa.AbstractEntityManagerFactoryBean;
-import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionManager;
@@ -37,9 +32,7 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
                     "org.springframework.orm.jpa.JpaTransactionManager", TransactionManagers.class.getClassLoader())
             && ClassUtils.isPresent("jakarta.persistence.EntityManager", TransactionManagers.class.getClassLoader());
 
-    private static final Logger LOG = LoggerFactory.getLogger(TransactionManagers.class);
-
-    private record Managed(DataSource dataSource, PlatformTransactionManager manager, IsolationLevels levels) {}
+    private record Managed(DataSource dataSource, PlatformTransactionManager manager) {}
 
     private final ConfigurableListableBeanFactory beans;
     private final JpaTracker tracker;
@@ -87,7 +80,7 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
     /** The parameter has an interface type, so that the JVM can verify this class without JPA. */
     private static void add(List<Managed> found, @Nullable DataSource dataSource, PlatformTransactionManager manager) {
         if (dataSource != null) {
-            found.add(new Managed(dataSource, manager, new IsolationLevels()));
+            found.add(new Managed(dataSource, manager));
             DatabaseTransactionMark.track((AbstractPlatformTransactionManager) manager, dataSource);
         }
     }
@@ -110,41 +103,13 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
     }
 
     /**
-     * Searches again, and warns about tenants. The first search misses the manager of JPA if an entity listener injects
-     * the bean Database or Outbox, because Spring is then still creating that manager.
+     * Searches again. The first search misses the manager of JPA if an entity listener injects the bean Database or
+     * Outbox, because Spring is then still creating that manager.
      */
     @Override
     public void afterSingletonsInstantiated() {
         all = search();
         tracker.created.clear();
-        for (Managed each : all) {
-            if (isRouting(each.dataSource)) {
-                LOG.warn(
-                        "JdbcTransform and the relay of the outbox use only the default target of the routing DataSource {}."
-                                + " The relay never sends records that OutboxTemplate has written to another target."
-                                + " If the DataSource chooses a tenant, give each tenant's database its own transaction manager, JdbcTransform and Outbox",
-                        each.dataSource.getClass().getName());
-            }
-            if (HAS_JPA
-                    && each.manager instanceof JpaTransactionManager jpa
-                    && hasTenants(Objects.requireNonNull(jpa.getEntityManagerFactory()))) {
-                LOG.warn(
-                        "In a JdbcTransform, Hibernate uses the default tenant, because the session begins before the transform"
-                                + " can choose one. Change the rows of other tenants with SQL");
-            }
-        }
-    }
-
-    private static boolean isRouting(DataSource dataSource) {
-        try {
-            return dataSource.isWrapperFor(AbstractRoutingDataSource.class);
-        } catch (SQLException | RuntimeException e) {
-            LOG.debug(
-                    "Cannot find out whether {} is a routing DataSource",
-                    dataSource.getClass().getName(),
-                    e);
-            return false;
-        }
     }
 
     /**
@@ -159,29 +124,12 @@ final class TransactionManagers implements ManagedDataSources.Framework, SmartIn
                                 .anyMatch(name -> !beans.containsSingleton(name)));
     }
 
-    /**
-     * JPA has no API for tenants, so this method asks Hibernate's session factory. Without that method, the start does
-     * not warn that a transform uses the default tenant.
-     */
-    private static boolean hasTenants(Object factory) {
-        Object target =
-                factory instanceof EntityManagerFactoryInfo info ? info.getNativeEntityManagerFactory() : factory;
-        try {
-            return target.getClass()
-                            .getMethod("getCurrentTenantIdentifierResolver")
-                            .invoke(target)
-                    != null;
-        } catch (ReflectiveOperationException e) {
-            return false;
-        }
-    }
-
     @Override
     public Optional<JdbcTransaction.Factory> find(DataSource dataSource) {
         return Stream.concat(tracker.created.stream(), all.stream())
                 .filter(each -> resourceKey(each.dataSource).equals(resourceKey(dataSource)))
                 .findFirst()
-                .map(found -> level -> new SpringTransaction(found.manager, dataSource, found.levels, level));
+                .map(found -> level -> new SpringTransaction(found.manager, dataSource, level));
     }
 
     /** {@return the key under which Spring binds the connection of a transaction to its thread} */

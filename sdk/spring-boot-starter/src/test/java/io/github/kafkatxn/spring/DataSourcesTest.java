@@ -19,7 +19,6 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.ProxyFactory;
@@ -27,8 +26,6 @@ import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceUtils;
@@ -72,8 +69,7 @@ class DataSourcesTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void aRoutingDataSourceInAWrapperCausesAWarning(CapturedOutput log) {
+    void aRoutingDataSourceInAWrapperJoins() {
         AbstractRoutingDataSource tenants = new AbstractRoutingDataSource() {
             @Override
             protected Object determineCurrentLookupKey() {
@@ -85,8 +81,6 @@ class DataSourcesTest {
         DataSource wrapper = new LazyConnectionDataSourceProxy(tenants);
 
         assertBookedOnce(booksWith(wrapper, wrapper, wrapper), first);
-
-        assertThat(log).contains("never sends records that OutboxTemplate has written to another target");
     }
 
     @Test

@@ -134,6 +134,21 @@ class EntityListenerTest {
         });
     }
 
+    /** The flush of the commit calls the listener, after Hibernate has read the mark for rollback. */
+    @Test
+    void aListenerThatCatchesTheExceptionOfASendFailsTheCommit() {
+        application.run(context -> {
+            Shop shop = new Shop(context);
+            Runnable careless = () -> assertThat(catchThrowable(() -> shop.send("x".repeat(2_000_000))))
+                    .isNotNull();
+
+            assertThatThrownBy(() -> shop.request(entities -> shop.change(1, "A", careless)))
+                    .hasStackTraceContaining("would commit without a record");
+
+            assertThat(shop.prices()).containsExactly("a", "b", "c");
+        });
+    }
+
     private static final class Shop {
         final JdbcTemplate jdbc;
         private final EntityManager entities;

@@ -12,7 +12,9 @@ import io.github.kafkatxn.jdbc.Database;
 import io.github.kafkatxn.jdbc.JdbcTransform;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.OutageException;
+import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.RejectedRecordException;
+import io.github.kafkatxn.processor.StopReason;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.sql.Connection;
 import java.time.Duration;
@@ -20,13 +22,13 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.ProxyFactory;
@@ -38,12 +40,11 @@ import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerA
 import org.springframework.boot.jdbc.autoconfigure.JdbcTemplateAutoConfiguration;
 import org.springframework.boot.kafka.autoconfigure.KafkaAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
@@ -82,7 +83,7 @@ class IsolationTest {
                 "audited" + STRICT,
                 "inner" + WEAK,
                 "supported" + STRICT,
-                "raised" + STRICT,
+                "twice" + STRICT,
                 "separate" + WEAK,
                 "d" + WEAK,
                 "callback" + STRICT,
@@ -105,8 +106,8 @@ class IsolationTest {
                     case "audited" -> orElse(strict, () -> methods.separate(() -> book(context, "failure")));
                     case "inner" -> methods.required(strict);
                     case "supported" -> methods.supports(strict);
-                    case "raised" -> {
-                        methods.repeatable(() -> {});
+                    case "twice" -> {
+                        methods.serializable(() -> {});
                         strict.run();
                     }
                     case "separate" -> {
@@ -130,7 +131,8 @@ class IsolationTest {
         application(false).run(context -> {
             List<String> levels = new CopyOnWriteArrayList<>();
             process(kafka, context, order -> {
-                levels.add(level(context));
+                Integer raised = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
+                levels.add(raised == null ? WEAK : " " + raised);
                 context.getBean(Methods.class).serializable(() -> {
                     if (levels.size() < 4) {
                         throw new OutageException("the bank is away");
@@ -181,20 +183,52 @@ class IsolationTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void aLookupThatRaisesTheLevelOfALockingMethodCausesOneWarning(ReferenceCluster kafka, CapturedOutput log) {
+    void aLookupThatRaisesTheLevelOfALockingMethodStopsBeforeAnOverdraft(ReferenceCluster kafka) {
         order(kafka, 1, List.of("a", "b"));
         application(false).run(context -> {
             createAccounts(context);
-            process(kafka, context, order -> lookUpAndWithdraw(context, order));
-            assertWarnsOnce(log, "lookUp", "REPEATABLE_READ");
-            assertThat(log.getAll()).doesNotContain("readCommitted");
+            assertThat(stopMessage(kafka, context, (connection, order) -> lookUpAndWithdraw(context, order)))
+                    .contains(
+                            Methods.class.getName() + ".lookUp declares REPEATABLE_READ",
+                            ".readCommitted declares READ_COMMITTED",
+                            "with any circuit breaker, into one @Transactional method");
+            assertThat(number(
+                            context.getBean(JdbcTemplate.class), "SELECT SUM(cents) FROM entries WHERE account = 'a'"))
+                    .isZero();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"before", "after", "stricter", "caught", "callback", "template", "connection"})
+    void eachSecondLevelOfARecordStopsBeforeTheCommit(String kind, ReferenceCluster kafka) {
+        order(kafka, 1, List.of("a"));
+        application(kind.equals("caught")).run(context -> {
+            Methods methods = context.getBean(Methods.class);
+            Runnable book = () -> book(context, "a");
+            Runnable plain = () -> methods.required(book);
+            String message = stopMessage(kafka, context, (connection, order) -> {
+                if (kind.equals("before")) {
+                    plain.run();
+                }
+                methods.repeatable(book);
+                switch (kind) {
+                    case "after" -> plain.run();
+                    case "stricter" -> methods.serializable(book);
+                    case "caught" -> orElse(plain, () -> {});
+                    case "callback" -> beforeCommit(() -> orElse(plain, () -> {}));
+                    case "template" -> book.run();
+                    case "connection" ->
+                        new JdbcTemplate(new SingleConnectionDataSource(connection, true)).execute("SELECT 1");
+                    default -> {}
+                }
+            });
+            assertThat(message).contains("two isolation levels", "repeatable declares REPEATABLE_READ");
+            assertThat(bookings(context)).isEmpty();
         });
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void insideOneMethodTheLookupAndTheLockOverdrawNoAccount(ReferenceCluster kafka, CapturedOutput log) {
+    void insideOneMethodTheLookupAndTheLockOverdrawNoAccount(ReferenceCluster kafka) {
         order(kafka, 1, List.of("a", "b"));
         application(false).run(context -> {
             createAccounts(context);
@@ -204,20 +238,17 @@ class IsolationTest {
                             .queryForList("SELECT SUM(cents) FROM entries GROUP BY account", Integer.class))
                     .containsExactly(0, 0);
             assertThat(kafka.records("payments")).hasSize(2);
-            assertThat(log.getAll()).doesNotContain("declares the isolation level");
         });
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void aCircuitBreakerAroundAStricterMethodCausesOneWarning(ReferenceCluster kafka, CapturedOutput log) {
+    void aCircuitBreakerAroundAStricterMethodCountsEachRepeat(ReferenceCluster kafka) {
         order(kafka, 1, List.of("a", "b"));
         application(false).run(context -> {
             Methods methods = context.getBean(Methods.class);
             CircuitBreaker breaker = CircuitBreaker.ofDefaults("accounts");
             process(kafka, context, order -> breaker.executeRunnable(() -> methods.serializable(() -> {})));
             assertThat(breaker.getMetrics().getNumberOfFailedCalls()).isEqualTo(2);
-            assertWarnsOnce(log, "serializable", "SERIALIZABLE");
         });
     }
 
@@ -279,45 +310,40 @@ class IsolationTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void aManagerThatCannotSetTheLevelCausesOneWarningAndOneRepeat(ReferenceCluster kafka, CapturedOutput log) {
+    void aManagerThatCannotSetTheLevelStopsTheProcessor(ReferenceCluster kafka) {
         order(kafka, 1, List.of("a", "b"));
         application(true).run(context -> {
             ((HibernateJpaDialect) context.getBean(JpaTransactionManager.class).getJpaDialect())
                     .setPrepareConnection(false);
-            List<String> calls = new CopyOnWriteArrayList<>();
-            process(kafka, context, order -> {
-                calls.add(order);
-                context.getBean(Methods.class).serializable(() -> book(context, order));
-            });
-            assertThat(log.getAll()).containsOnlyOnce("serializable runs with a weaker isolation level");
-            assertThat(calls).containsExactly("a", "a", "b");
-            assertThat(bookings(context)).containsExactly("a" + WEAK, "b" + WEAK);
+            Methods methods = context.getBean(Methods.class);
+            assertThat(stopMessage(
+                            kafka, context, (connection, order) -> methods.serializable(() -> book(context, order))))
+                    .contains("serializable declares SERIALIZABLE", "does not set that level", "FOR UPDATE");
+            assertThat(bookings(context)).isEmpty();
         });
     }
 
-    /** Spring ignores an exception of this callback, and commits. */
-    @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void aMethodThatIsTooLateForARepeatRunsWithAWarning(ReferenceCluster kafka, CapturedOutput log) {
+    /** Spring ignores an exception of this callback, and would commit. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMethodThatIsTooLateForARepeatStopsBeforeTheCommit(boolean jpa, ReferenceCluster kafka) {
         order(kafka, 1, List.of("a"));
-        application(false).run(context -> {
-            process(
-                    kafka,
-                    context,
-                    order ->
-                            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-                                @Override
-                                public void beforeCompletion() {
-                                    context.getBean(Methods.class).serializable(() -> book(context, order));
-                                }
-                            }));
-            assertThat(bookings(context)).containsExactly("a" + WEAK);
-            assertThat(log.getAll()).containsOnlyOnce("during or after the commit");
+        application(jpa).run(context -> {
+            String message = stopMessage(kafka, context, (connection, order) -> {
+                book(context, order);
+                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public void beforeCompletion() {
+                        context.getBean(Methods.class).serializable(() -> book(context, order));
+                    }
+                });
+            });
+            assertThat(message).contains("during or after the commit");
+            assertThat(bookings(context)).isEmpty();
         });
     }
 
-    private static ApplicationContextRunner application(boolean jpa) {
+    static ApplicationContextRunner application(boolean jpa) {
         ApplicationContextRunner runner = jpa
                 ? DatabaseTest.withJpa()
                 : new ApplicationContextRunner()
@@ -334,38 +360,55 @@ class IsolationTest {
                 .withPropertyValues("kafka-txn.jdbc.create-tables=true");
     }
 
-    private static void order(ReferenceCluster kafka, int partitions, List<String> orders) {
+    static void order(ReferenceCluster kafka, int partitions, List<String> orders) {
         kafka.createTopics("orders:" + partitions, "payments", "orders-dead");
         orders.forEach(order -> kafka.produce("orders", order, order));
     }
 
+    static void process(ReferenceCluster kafka, ApplicationContext context, Consumer<String> code) {
+        try (Processor processor = processor(kafka, context, (connection, order) -> code.accept(order))) {
+            processor.start();
+            kafka.awaitLagZero("bank", Duration.ofSeconds(90), "orders");
+        }
+    }
+
+    static String stopMessage(ReferenceCluster kafka, ApplicationContext context, BiConsumer<Connection, String> code) {
+        try (Processor processor = processor(kafka, context, code)) {
+            processor.start();
+            TestApplications.eventually()
+                    .until(() -> processor.stopReason().isPresent()
+                            || !kafka.records("payments").isEmpty()
+                            || !kafka.records("orders-dead").isEmpty());
+            assertThat(processor.stopReason()).map(StopReason::kind).contains(StopReason.Kind.CONFIGURATION);
+            return processor.stopReason().orElseThrow().message();
+        }
+    }
+
     /** Each record has only one attempt. */
-    private static void process(ReferenceCluster kafka, ApplicationContext context, Consumer<String> code) {
+    private static Processor processor(
+            ReferenceCluster kafka, ApplicationContext context, BiConsumer<Connection, String> code) {
         context.getBean(JdbcTemplate.class).execute("CREATE TABLE booked (id INT AUTO_INCREMENT, name VARCHAR(50))");
-        try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "bank")
+        return ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "bank")
                 .on(ORDERS, JdbcTransform.of(context.getBean(Database.class), (connection, order, outputs) -> {
-                    code.accept(order.value());
+                    code.accept(connection, order.value());
                     outputs.send(PAYMENTS, order.key(), order.value());
                 }))
                 .consumerProperty("fetch.max.wait.ms", 20)
                 .parallelism(4)
                 .maxAttempts(1)
                 .deadLetterTopic("orders-dead")
-                .build()) {
-            processor.start();
-            kafka.awaitLagZero("bank", Duration.ofSeconds(90), "orders");
-        }
+                .build();
     }
 
     private static String level(ApplicationContext context) {
         return " " + context.getBean(JdbcTemplate.class).execute(Connection::getTransactionIsolation);
     }
 
-    private static void book(ApplicationContext context, String order) {
+    static void book(ApplicationContext context, String order) {
         context.getBean(JdbcTemplate.class).update("INSERT INTO booked (name) VALUES (?)", order + level(context));
     }
 
-    private static List<String> bookings(ApplicationContext context) {
+    static List<String> bookings(ApplicationContext context) {
         return context.getBean(JdbcTemplate.class)
                 .query("SELECT name FROM booked ORDER BY id", (row, number) -> row.getString(1));
     }
@@ -401,19 +444,6 @@ class IsolationTest {
         CompletableFuture.runAsync(code, task -> new Thread(task).start()).join();
     }
 
-    private static void assertWarnsOnce(CapturedOutput log, String method, String level) {
-        assertThat(log.getAll().lines().filter(line -> line.contains("declares the isolation level")))
-                .singleElement()
-                .asString()
-                .contains(
-                        "WARN",
-                        Methods.class.getName() + "." + method + " declares the isolation level " + level,
-                        "The whole record gets this level",
-                        "reads after a lock can be stale",
-                        "an exception passes through the caller",
-                        "with any circuit breaker, into one @Transactional method");
-    }
-
     private static void orElse(Runnable code, Runnable afterFailure) {
         try {
             code.run();
@@ -434,6 +464,11 @@ class IsolationTest {
     static class Methods {
         @Transactional
         public void required(Runnable code) {
+            code.run();
+        }
+
+        @Transactional(readOnly = true)
+        public void readOnly(Runnable code) {
             code.run();
         }
 

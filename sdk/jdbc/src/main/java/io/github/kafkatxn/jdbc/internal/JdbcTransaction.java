@@ -33,6 +33,14 @@ public interface JdbcTransaction extends AutoCloseable {
     default void checkParticipants(Connection transformConnection) {}
 
     /**
+     * The transform creates a statement on the connection that it has received.
+     *
+     * @throws io.github.kafkatxn.internal.failure.TransformConfigException if the statement must not run; so does the
+     *     next {@link #checkParticipants}
+     */
+    default void beforeStatement() {}
+
+    /**
      * The transform has returned for one record. A framework can write and clear its caches before the next record.
      *
      * @return whether another record may use this transaction; false if the commit may run code of the application

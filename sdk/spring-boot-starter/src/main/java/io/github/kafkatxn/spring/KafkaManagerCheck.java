@@ -10,16 +10,16 @@ import org.springframework.kafka.transaction.KafkaTransactionManager;
 import org.springframework.transaction.TransactionManager;
 
 /**
- * Warns at the start if a transaction manager for Kafka keeps {@code @Transactional} methods from opening the database
- * transaction that {@link OutboxTemplate} needs. An application that declares a manager for its database gets no
- * warning, even if that bean is not primary: its methods can name the manager.
+ * Fails the start if a transaction manager for Kafka keeps {@code @Transactional} methods from opening the database
+ * transaction that {@link OutboxTemplate} needs. An application that has a manager for its database starts, even if
+ * that bean is not primary: its methods can name the manager, and Spring refuses the others before they run.
  */
-final class KafkaManagerWarning implements SmartInitializingSingleton {
-    private static final Logger LOG = LoggerFactory.getLogger(KafkaManagerWarning.class);
+final class KafkaManagerCheck implements SmartInitializingSingleton {
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaManagerCheck.class);
 
     private final ConfigurableListableBeanFactory beans;
 
-    KafkaManagerWarning(ConfigurableListableBeanFactory beans) {
+    KafkaManagerCheck(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
     }
 
@@ -34,11 +34,12 @@ final class KafkaManagerWarning implements SmartInitializingSingleton {
             return;
         }
         if (others.isEmpty()) {
-            LOG.warn("The application has a transaction manager only for Kafka, for example because"
-                    + " spring.kafka.producer.transaction-id-prefix is set. So a @Transactional method opens no database"
-                    + " transaction: its rows can commit without their records, because OutboxTemplate.send throws"
-                    + " only afterwards. Declare a @Primary JdbcTransactionManager bean named transactionManager. With"
-                    + " JPA, it must be a JpaTransactionManager");
+            throw new IllegalStateException(
+                    "The application has a transaction manager only for Kafka, for example because"
+                            + " spring.kafka.producer.transaction-id-prefix is set. So a @Transactional method opens no database"
+                            + " transaction: its rows would commit without their records, because OutboxTemplate.send throws"
+                            + " only afterwards. Declare a @Primary JdbcTransactionManager bean named transactionManager. With"
+                            + " JPA, it must be a JpaTransactionManager");
         } else if (others.stream().allMatch(this::isFromSpringBoot)) {
             LOG.warn("Spring Boot has created transaction managers for the database and for Kafka, because"
                     + " spring.kafka.producer.transaction-id-prefix is set. Neither is primary, so Spring refuses each"

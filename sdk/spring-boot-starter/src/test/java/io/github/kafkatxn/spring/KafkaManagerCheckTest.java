@@ -26,7 +26,7 @@ import org.springframework.transaction.TransactionManager;
 
 /** With a prefix for transactional ids, Spring Boot creates a transaction manager for Kafka. */
 @ExtendWith(OutputCaptureExtension.class)
-class KafkaManagerWarningTest {
+class KafkaManagerCheckTest {
     private static final String PROPERTY = "spring.kafka.producer.transaction-id-prefix";
     private static final String PREFIX = PROPERTY + "=tx-";
     private static final String OUTBOX = "kafka-txn.outbox.name=shop";
@@ -44,12 +44,11 @@ class KafkaManagerWarningTest {
                     TransactionAutoConfiguration.class)));
 
     @Test
-    void theStartWarnsIfTransactionalMethodsUseTheManagerForKafka(CapturedOutput log) {
+    void theStartFailsIfTransactionalMethodsWouldUseTheManagerForKafka() {
         withJdbc.withPropertyValues(PREFIX, OUTBOX)
-                .run(context -> assertThat(context.getBean(TransactionManager.class))
-                        .isInstanceOf(KafkaTransactionManager.class));
-
-        assertThat(log).containsOnlyOnce(PROPERTY).contains("@Primary JdbcTransactionManager");
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContainingAll(PROPERTY, "@Primary JdbcTransactionManager"));
     }
 
     @Test
@@ -66,7 +65,7 @@ class KafkaManagerWarningTest {
     /** If the manager is not primary, each method names it. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void anOwnManagerCausesNoWarning(boolean primary, CapturedOutput log) {
+    void withAnOwnManagerTheApplicationStarts(boolean primary, CapturedOutput log) {
         DataSource source = DataSourcesTest.newDatabase();
         withJdbc.withPropertyValues(PREFIX, OUTBOX)
                 .withBean(DataSource.class, () -> source)
@@ -82,7 +81,7 @@ class KafkaManagerWarningTest {
 
     @ParameterizedTest
     @ValueSource(strings = {PREFIX, OUTBOX})
-    void thePrefixOrTheOutboxAloneCausesNoWarning(String property, CapturedOutput log) {
+    void withThePrefixOrTheOutboxAloneTheApplicationStarts(String property, CapturedOutput log) {
         withJdbc.withPropertyValues(property)
                 .run(context -> assertThat(context).hasSingleBean(TransactionManager.class));
 
