@@ -41,11 +41,15 @@ final class Bench {
                        updates     beside the same updates without Kafka, 2 minutes
                        bad-values  one partition with 1 % of values that violate a constraint, beside none, 2 minutes
             transaction  the time of begin, 8 records, offsets and commit, beside KafkaProducer, in three times as many
-                       rounds, 9 minutes. Name parts of it to run only those:
+                       rounds, 11 minutes. Name parts of it to run only those:
                        near      one broker, 2 minutes
                        distant   one broker with a round trip of 20 ms, 2 minutes
                        replicas  three brokers and three replicas, 3 minutes
-                       near-1ms, replicas-1ms  the same with add.partitions.to.txn.retry.backoff.ms=1
+                       replicas-one-leader  the same with one leader for all outputs
+                       replicas-pause       the same with three leaders, and a pause of 2 s before each transaction
+                       near-1ms, replicas-1ms  near and replicas with add.partitions.to.txn.retry.backoff.ms=1
+            delay      the time from a request until its two records are visible, on three replicas, at 20 and 200
+                       requests/s: pool, outbox, plain-pool, loop, record-loop, processor and plain-loop, 3 minutes
             send       compares Transaction.send with KafkaProducer.send
             offsets    compares Transaction.sendOffsetsToTransaction with that of KafkaProducer
             classify   measures how long it takes to classify an error
@@ -56,8 +60,8 @@ final class Bench {
             -Dbench.jvm=OPTIONS  makes Maven pass options to the JVM of the benchmark, such as -XX:StartFlightRecording
                                  or these two:
             -Dbench.records=N    the size of a backlog of small records, default 3000000
-            -Dbench.warmUp=N     the seconds of the first warm-up of frontier, shapes and transaction, default 50; at least
-                                 one round
+            -Dbench.warmUp=N     the seconds of the first warm-up of frontier, shapes, transaction and delay, default 50;
+                                 at least one round
             """;
 
     private static final List<String> BENCHMARKS = List.of(
@@ -72,6 +76,7 @@ final class Bench {
             "pool",
             "jdbc",
             "transaction",
+            "delay",
             "send",
             "offsets",
             "classify",
@@ -116,6 +121,7 @@ final class Bench {
                     case "transaction" ->
                         new TransactionBenchmark(rounds * 3, clusters, compare)
                                 .run(named(TransactionBenchmark.PARTS, names));
+                    case "delay" -> new DelayBenchmark(rounds).run(clusters.of(3), compare.warmUp(clusters.of(3)));
                     case "jdbc" -> {
                         clusters.stop();
                         JdbcBenchmark.run(rounds, named(JdbcBenchmark.PARTS, names));

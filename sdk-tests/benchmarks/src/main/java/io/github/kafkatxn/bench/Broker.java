@@ -26,6 +26,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
@@ -163,9 +164,30 @@ final class Broker implements AutoCloseable {
 
     /** Creates a topic with a replica on each broker, and waits until the leaders of all its partitions answer. */
     String newTopic(String prefix, int count) throws Exception {
-        String topic = newName(prefix);
-        short replicas = (short) admin.describeCluster().nodes().get().size();
-        admin.createTopics(List.of(new NewTopic(topic, count, replicas))).all().get();
+        return create(new NewTopic(newName(prefix), count, (short) brokerIds().size()), count);
+    }
+
+    /** The same with one compacted partition. */
+    String newCompactedTopic(String prefix) throws Exception {
+        NewTopic topic = new NewTopic(newName(prefix), 1, (short) brokerIds().size());
+        return create(topic.configs(Map.of("cleanup.policy", "compact")), 1);
+    }
+
+    /** The same with one leader for all partitions. */
+    String newTopicWithOneLeader(String prefix, int count) throws Exception {
+        List<Integer> replicas = brokerIds();
+        Map<Integer, List<Integer>> assignment =
+                IntStream.range(0, count).boxed().collect(Collectors.toMap(p -> p, p -> replicas));
+        return create(new NewTopic(newName(prefix), assignment), count);
+    }
+
+    private List<Integer> brokerIds() throws Exception {
+        return admin.describeCluster().nodes().get().stream().map(Node::id).toList();
+    }
+
+    private String create(NewTopic described, int count) throws Exception {
+        String topic = described.name();
+        admin.createTopics(List.of(described)).all().get();
         partitions.put(
                 topic,
                 IntStream.range(0, count)

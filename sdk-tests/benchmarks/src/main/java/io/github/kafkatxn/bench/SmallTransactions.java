@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -24,7 +25,7 @@ final class SmallTransactions {
     private final TopicPartition input;
     private final List<TopicPartition> outputs;
     private final ConsumerGroupMetadata group;
-    private long offset;
+    private final AtomicLong offset = new AtomicLong();
 
     /**
      * A producer that has been initialized.
@@ -99,7 +100,6 @@ final class SmallTransactions {
     }
 
     private Map<TopicPartition, OffsetAndMetadata> nextOffsets() {
-        offset += RECORDS;
-        return Map.of(input, new OffsetAndMetadata(offset));
+        return Map.of(input, new OffsetAndMetadata(offset.addAndGet(RECORDS)));
     }
 }

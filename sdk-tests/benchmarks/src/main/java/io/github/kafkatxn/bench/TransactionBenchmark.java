@@ -1,12 +1,14 @@
 package io.github.kafkatxn.bench;
 
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
@@ -19,7 +21,8 @@ import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
  * two values, and compares with the quicker one.
  */
 final class TransactionBenchmark {
-    static final List<String> PARTS = List.of("near", "distant", "replicas", "near-1ms", "replicas-1ms");
+    static final List<String> PARTS =
+            List.of("near", "distant", "replicas", "replicas-one-leader", "replicas-pause", "near-1ms", "replicas-1ms");
 
     private static final Map<String, String> SHORT_HOLD = Map.of("add.partitions.to.txn.retry.backoff.ms", "1");
 
@@ -32,6 +35,11 @@ final class TransactionBenchmark {
 
     /** With many short rounds, other load on the machine meets all candidates of a round. */
     private static final Duration ROUND = Duration.ofMillis(500);
+
+    private static final Duration PAUSE = Duration.ofSeconds(2);
+
+    /** The brokers finish the transaction of the previous candidate in this time. */
+    private static final Duration BETWEEN_CANDIDATES = Duration.ofMillis(50);
 
     private final int rounds;
     private final Clusters clusters;
@@ -63,7 +71,10 @@ final class TransactionBenchmark {
         String servers = broker.bootstrapServers(part.equals("distant") ? Shape.SIMPLE.atDistance() : Shape.SIMPLE);
         var transactions = new SmallTransactions(
                 broker.partitions(broker.newTopic("input", 1)).get(0),
-                broker.partitions(broker.newTopic("output", 4)),
+                broker.partitions(
+                        part.endsWith("-one-leader")
+                                ? broker.newTopicWithOneLeader("output", 4)
+                                : broker.newTopic("output", 4)),
                 new ConsumerGroupMetadata(broker.newName("group")));
         Map<String, Function<String, SmallTransactions.Writer>> candidates =
                 Rounds.selected(candidates(transactions, servers));
@@ -73,10 +84,10 @@ final class TransactionBenchmark {
             candidates.forEach((name, candidate) -> {
                 SmallTransactions.Writer writer = candidate.apply(transactionalId(part, writers.size()));
                 writers.put(name, writer);
-                measurements.put(name, () -> meanTime(writer));
+                measurements.put(name, part.endsWith("-pause") ? new AfterPause(writer) : () -> meanTime(writer));
             });
-            Rounds.warmUp(part, compare.warmUp(broker), measurements);
-            report(part, List.copyOf(writers.keySet()), Rounds.run(part, 0, rounds, measurements));
+            warmUp(writers.values(), compare.warmUp(broker));
+            report(part, List.copyOf(writers.keySet()), Rounds.run(part, rounds, measurements));
         } finally {
             writers.values().forEach(writer -> writer.close().run());
         }
@@ -104,6 +115,16 @@ final class TransactionBenchmark {
      */
     private static String transactionalId(String part, int candidate) {
         return part + "-" + "Aa".repeat(candidate) + "BB".repeat(16 - candidate);
+    }
+
+    /** The brokers warm up sooner if all candidates run at once. Each commits for at least one round. */
+    private static void warmUp(Collection<SmallTransactions.Writer> writers, Duration time)
+            throws InterruptedException {
+        List<BackgroundLoop> loops = writers.stream()
+                .map(writer -> BackgroundLoop.start("warm-up", writer.commitOne()::run))
+                .toList();
+        Thread.sleep(time.plus(ROUND).toMillis());
+        loops.forEach(BackgroundLoop::close);
     }
 
     private static Millis meanTime(SmallTransactions.Writer writer) {
@@ -136,6 +157,26 @@ final class TransactionBenchmark {
         return Stream.of(peers)
                 .min(Comparator.comparingDouble(peer -> measured.median(peer, Millis::value)))
                 .orElseThrow();
+    }
+
+    /** Times one transaction of a producer that has been idle. */
+    private static final class AfterPause implements Callable<Millis> {
+        private final SmallTransactions.Writer writer;
+        private long lastEnd = System.nanoTime();
+
+        AfterPause(SmallTransactions.Writer writer) {
+            this.writer = writer;
+        }
+
+        @Override
+        public Millis call() throws InterruptedException {
+            long rest = PAUSE.toNanos() - (System.nanoTime() - lastEnd);
+            TimeUnit.NANOSECONDS.sleep(Math.max(BETWEEN_CANDIDATES.toNanos(), rest));
+            long start = System.nanoTime();
+            writer.commitOne().run();
+            lastEnd = System.nanoTime();
+            return new Millis((lastEnd - start) / 1e6);
+        }
     }
 
     /** The mean time of a transaction in one round. */
