@@ -5,7 +5,9 @@ import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,12 +19,15 @@ final class Repetition {
 
     private Repetition() {}
 
-    static <T> TxnResult<T> repeat(Supplier<TxnResult<T>> call, BooleanSupplier keepTrying) {
+    static <T> TxnResult<T> repeat(
+            Supplier<TxnResult<T>> call,
+            Function<TxnResult<T>, @Nullable TxnError> errorOf,
+            BooleanSupplier keepTrying) {
         Objects.requireNonNull(keepTrying, "keepTrying");
         WarningLimiter warnings = new WarningLimiter();
         for (long pause = FIRST_PAUSE_MILLIS; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS)) {
             TxnResult<T> result = call.get();
-            TxnError error = result.error().orElse(null);
+            TxnError error = errorOf.apply(result);
             // The pause comes first, so that a stop during it does not cost another call.
             if (error == null
                     || error.action() != Action.RETRY_CALL

@@ -20,6 +20,6 @@ public final class TxnException extends RuntimeException {
      * {@return the error, with the next step} Java serialization does not keep it: a deserialized copy returns null.
      */
     public TxnError error() {
-        return error;
+        return error == null ? error : error.read();
     }
 }

@@ -48,6 +48,7 @@ class UnknownClientTest {
                     calls,
                     new LateRequests(client, Optional.empty()),
                     listeners,
+                    new InputAdvice(),
                     new KnownTopicIds(Duration.ofMinutes(5)));
             client.initTransactions();
             client.beginTransaction();

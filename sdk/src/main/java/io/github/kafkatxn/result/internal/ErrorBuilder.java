@@ -1,5 +1,6 @@
 package io.github.kafkatxn.result.internal;
 
+import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
@@ -7,6 +8,7 @@ import org.apache.kafka.common.TopicPartition;
 /** Builds a changed copy of an error, for callers that know more than the classifier. Not thread-safe. */
 public final class ErrorBuilder {
     private final TxnError original;
+    private Action action;
     private Throwable cause;
     private Map<TopicPartition, Throwable> partitions;
     private boolean inDoubt;
@@ -15,6 +17,7 @@ public final class ErrorBuilder {
 
     private ErrorBuilder(TxnError original) {
         this.original = original;
+        this.action = original.action();
         this.cause = original.cause();
         this.partitions = original.partitions();
         this.inDoubt = original.inDoubt();
@@ -49,6 +52,14 @@ public final class ErrorBuilder {
         Advice.behind(error)
                 .ifPresent(advice -> builder.nextStep(advice.withDoubt(false).text(Advice.Caller.PRODUCER)));
         return builder.build();
+    }
+
+    /** {@return the error of an init with the action {@code RETRY_CALL}} Its caller replaces the client itself. */
+    public static TxnError repeatable(TxnError error) {
+        ErrorBuilder builder = from(error);
+        builder.action = Action.RETRY_CALL;
+        Advice advice = new Advice(error.operation(), error.cause(), builder.action, false, false);
+        return builder.nextStep(advice.text(Advice.Caller.PRODUCER)).build();
     }
 
     private static String describe(TxnError error, boolean inDoubt) {
@@ -96,15 +107,17 @@ public final class ErrorBuilder {
 
     /** {@return the changed error} */
     public TxnError build() {
-        return new TxnError(
+        TxnError error = new TxnError(
                 original.operation(),
                 original.category(),
-                original.action(),
+                action,
                 cause,
                 partitions,
                 inDoubt,
                 original.recordLevel(),
                 description,
                 nextStep);
+        ErrorLink link = ErrorLink.of(original);
+        return link == null ? error : link.attachTo(error);
     }
 }

@@ -149,7 +149,7 @@ class RenamedInternalsTest {
     }
 
     private void check(Row row, int transactionVersion) throws Exception {
-        List<String> programs = new ArrayList<>(List.of("producer", "loop", "processor", "ledger"));
+        List<String> programs = new ArrayList<>(List.of("producer", "poll", "loop", "processor", "ledger"));
         ClusterSettings.Builder settings = ClusterSettings.builder().transactionVersion(transactionVersion);
         if (transactionVersion == 2) {
             settings.shareVersion(3);

@@ -255,7 +255,7 @@ abstract class CommitContract extends ProducerFixture {
 
     /** The interrupt flag is set during init, sendOffsetsToTransaction and abort. All of them succeed. */
     @Test
-    void anInterruptDoesNotStopInitOffsetsOrAbort() {
+    void anInterruptFailsOffsetsButDoesNotStopInitOrAbort() {
         String out = topic("out");
         TopicPartition in = new TopicPartition(topic("in"), 0);
         String group = unique("group");
@@ -266,8 +266,8 @@ abstract class CommitContract extends ProducerFixture {
         Transaction<String, String> transaction = producer.beginTransaction().orElseThrow();
         assertThat(transaction
                         .sendOffsetsToTransaction(Map.of(in, new OffsetAndMetadata(7)), groupMetadata(group, -1, ""))
-                        .isSuccess())
-                .isTrue();
+                        .action())
+                .contains(Action.ABORT_AND_REPLAY);
         assertThat(transaction.abort().isSuccess()).isTrue();
         Transaction<String, String> next = producer.beginTransaction().orElseThrow();
         assertThat(Thread.interrupted()).as("interrupt flag afterwards").isTrue();

@@ -99,7 +99,7 @@ class ServerErrorDuringInitTest {
             TxnError error = producer.init().error().orElseThrow();
 
             assertThat(error.message()).contains("unexpected error when processing the request");
-            assertThat(error.action()).isEqualTo(Action.RECREATE);
+            assertThat(error.action()).isEqualTo(Action.RETRY_CALL);
         }
     }
 

@@ -1,0 +1,157 @@
+package io.github.kafkatxn.contract.producer.poll;
+
+import static io.github.kafkatxn.contract.producer.poll.Payer.GROUP;
+import static io.github.kafkatxn.contract.producer.poll.Payer.ORDERS;
+import static io.github.kafkatxn.contract.producer.poll.Payer.POLL;
+import static io.github.kafkatxn.contract.support.Calls.retry;
+import static io.github.kafkatxn.contract.support.ClusterProbe.get;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.producer.poll.Payer.Fault;
+import io.github.kafkatxn.producer.Consumers;
+import io.github.kafkatxn.result.TxnException;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.HeartbeatResponseData;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The consumer reports lower offsets than the producer has committed. Only a reset of the group may cause a replay. */
+@WithKafka(nodes = 2, properties = PollFixture.NO_DELAY)
+class FormerCoordinatorTest extends PollFixture {
+    private Runnable step;
+
+    @ParameterizedTest
+    @CsvSource({"true, ABORT", "true, DOUBT_COMMITTED", "false, DOUBT_COMMITTED"})
+    void theOffsetsOfAFormerCoordinatorRepeatNoRecord(boolean rewinds, Fault fault) {
+        start("classic", rewinds);
+        pay("a");
+        FaultRule stale = replaceCoordinatorUnnoticed();
+        pay("b");
+        payer.strike(fault);
+        pay("c");
+        pay("d");
+
+        assertThat(payer.payments()).containsExactly("a", "b", "c", "d");
+        assertThat(stale.hits()).isPositive();
+    }
+
+    /** No commit lies between the move and the doubt, so the old answer is not below any known commit. */
+    @Test
+    void aDoubtAboutTheFirstCommitAtTheNewCoordinatorRepeatsNoRecord() {
+        start("classic", true);
+        pay("a");
+        replaceCoordinatorUnnoticed();
+        payer.strike(Fault.DOUBT_COMMITTED);
+        pay("b");
+        pay("c");
+
+        assertThat(payer.payments()).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    void aMemberStopsIfNoBrokerConfirmsALowerOffset() {
+        start("classic", true);
+        pay("a");
+        replaceCoordinatorUnnoticed();
+        pay("b");
+        kafka.faults()
+                .on(ApiKey.OFFSET_FETCH)
+                .node(kafka.leader(kafka.groupPartition(GROUP)))
+                .answerWith(Errors.NOT_COORDINATOR);
+        payer.strike(Fault.ABORT);
+
+        assertThatThrownBy(() -> pay("c")).hasMessageContainingAll("orders-0", "former group coordinator");
+        assertThat(payer.payments()).containsExactly("a", "b");
+    }
+
+    @Test
+    void aDoubtBesideAnOrdinaryMoveOfTheCoordinatorDoesNotStop() {
+        start("classic", false);
+        pay("a");
+        payer.strike(Fault.DOUBT_COMMITTED);
+        pay("b");
+        kafka.moveGroupCoordinator(GROUP, 1 - kafka.leader(kafka.groupPartition(GROUP)));
+        pay("c");
+
+        assertThat(payer.payments()).containsExactly("a", "b", "c");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theResetOfAnOperatorIsObeyed(boolean rewinds) {
+        start("assign", rewinds);
+        pay("a");
+        pay("b");
+        kafka.awaitLagZero(GROUP, "orders");
+        get(payer.admin
+                .alterConsumerGroupOffsets(GROUP, Map.of(ORDERS, new OffsetAndMetadata(1)))
+                .all());
+        payer.strike(Fault.ABORT);
+        pay("c");
+
+        assertThat(payer.payments()).containsExactly("a", "b", "b", "c");
+    }
+
+    private void start(String membership, boolean rewinds) {
+        payer.start(membership);
+        step = rewinds ? this::stepWithRewind : payer::step;
+    }
+
+    private void pay(String order) {
+        payer.order(order);
+        payer.repeatUntil(step, () -> payer.payments().contains(order));
+    }
+
+    private void stepWithRewind() {
+        var orders = payer.consumer.poll(POLL);
+        var member = payer.consumer.groupMetadata();
+        try (var transaction = payer.begin()) {
+            Payer.pay(transaction, orders);
+            transaction.sendOffsetsToTransaction(orders.nextOffsets(), member);
+            retry(transaction::commit).orElseThrow();
+        } catch (TxnException e) {
+            payer.follow(e);
+            Consumers.rewind(payer.consumer, orders, e.error(), () -> true);
+        }
+    }
+
+    /** The former coordinator still accepts heartbeats, and reports the offset 1. */
+    private FaultRule replaceCoordinatorUnnoticed() {
+        kafka.awaitLagZero(GROUP, "orders");
+        int former = kafka.leader(kafka.groupPartition(GROUP));
+        Uuid id = kafka.state().offsets(GROUP).values().iterator().next().topicId();
+        var old = new OffsetFetchResponseTopics()
+                .setName("orders")
+                .setTopicId(id)
+                .setPartitions(List.of(new OffsetFetchResponsePartitions().setCommittedOffset(1)));
+        FaultRule heartbeats = kafka.faults()
+                .on(ApiKey.HEARTBEAT)
+                .node(former)
+                .everyTime()
+                .changeAnswer(HeartbeatResponseData.class, answer -> answer.setErrorCode((short) 0));
+        heartbeats.awaitHit();
+        FaultRule stale = kafka.faults()
+                .on(ApiKey.OFFSET_FETCH)
+                .node(former)
+                .everyTime()
+                .changeAnswer(
+                        OffsetFetchResponseData.class,
+                        answer -> answer.groups()
+                                .forEach(group -> group.setErrorCode((short) 0).setTopics(List.of(old))));
+        kafka.moveGroupCoordinator(GROUP, 1 - former);
+        return stale;
+    }
+}

@@ -1,0 +1,214 @@
+package io.github.kafkatxn.contract.producer.poll;
+
+import static io.github.kafkatxn.contract.support.Calls.retry;
+import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.TopicRecord;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.Transaction;
+import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.SerializationException;
+import org.apache.kafka.common.message.EndTxnRequestData;
+import org.apache.kafka.common.message.EndTxnResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+
+/** The clients and the steps of the guide's program. It copies each value of {@code orders} to {@code payments}. */
+@SuppressWarnings("FutureReturnValueIgnored") // The commit returns the failure.
+final class Payer implements AutoCloseable {
+    static final String GROUP = "payers";
+    static final String UNREADABLE = "unreadable";
+    static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+    static final Duration POLL = Duration.ofMillis(50);
+
+    final Map<String, Object> properties = new HashMap<>();
+    final ProducerSettings.Builder settings;
+    final List<TxnError> errors = new ArrayList<>();
+    final Admin admin;
+    private final ReferenceCluster kafka;
+    Consumer<String, String> consumer;
+    TransactionalProducer<String, String> producer;
+
+    Payer(ReferenceCluster kafka, String id) {
+        this.kafka = kafka;
+        admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()));
+        settings = ProducerSettings.builder()
+                .bootstrapServers(kafka.bootstrapServers())
+                .transactionalId(id);
+        properties.putAll(Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", GROUP));
+        properties.putAll(Map.of("enable.auto.commit", false, "isolation.level", "read_committed"));
+        properties.putAll(Map.of("auto.offset.reset", "earliest", "fetch.max.wait.ms", 20));
+    }
+
+    /** @param membership a value of {@code group.protocol}, or "assign" */
+    Payer start(String membership) {
+        connect();
+        newConsumer(membership);
+        return this;
+    }
+
+    void connect() {
+        producer = TransactionalProducer.create(settings.build(), StringSerializer::new, StringSerializer::new);
+        retry(producer::init).orElseThrow();
+    }
+
+    void newConsumer(String membership) {
+        properties.put("group.protocol", membership.equals("consumer") ? membership : "classic");
+        if (membership.equals("classic")) {
+            properties.put("heartbeat.interval.ms", 100);
+        }
+        consumer = new KafkaConsumer<>(properties, new StringDeserializer(), (topic, data) -> {
+            String value = new String(data, StandardCharsets.UTF_8);
+            if (value.equals(UNREADABLE)) {
+                throw new SerializationException("no order");
+            }
+            return value;
+        });
+        if (membership.equals("assign")) {
+            consumer.assign(List.of(ORDERS));
+        } else {
+            consumer.subscribe(List.of(ORDERS.topic()));
+        }
+    }
+
+    /** Hides the consumer behind a proxy, as tracing libraries do. */
+    @SuppressWarnings("unchecked")
+    void wrapConsumer() {
+        Consumer<String, String> real = consumer;
+        consumer = (Consumer<String, String>) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Consumer.class}, (proxy, method, arguments) -> {
+                    try {
+                        return method.invoke(real, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
+    }
+
+    void order(String... values) {
+        for (String value : values) {
+            kafka.produce(ORDERS.topic(), "key", value);
+        }
+    }
+
+    Transaction<String, String> begin() {
+        return producer.beginTransaction().orElseThrow();
+    }
+
+    /** One transaction of the guide's program, with its recovery. */
+    void step() {
+        try (var transaction = begin()) {
+            pay(transaction, transaction.poll(consumer, POLL));
+            retry(transaction::commit).orElseThrow();
+        } catch (TxnException e) {
+            follow(e);
+        }
+    }
+
+    void follow(TxnException failure) {
+        errors.add(failure.error());
+        if (failure.error().action() == Action.STOP) {
+            throw failure;
+        }
+        if (failure.error().action() == Action.RECREATE) {
+            producer = retry(producer::recreate).orElseThrow();
+        }
+    }
+
+    static void pay(Transaction<String, String> transaction, Iterable<ConsumerRecord<String, String>> orders) {
+        orders.forEach(order -> transaction.send(new ProducerRecord<>("payments", order.value())));
+    }
+
+    /** {@return the first poll with records} */
+    ConsumerRecords<String, String> await(Callable<ConsumerRecords<String, String>> poll) {
+        return eventually("records")
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(1))
+                .until(poll, records -> !records.isEmpty());
+    }
+
+    ConsumerRecords<String, String> awaitRecords(Transaction<String, String> transaction) {
+        return await(() -> transaction.poll(consumer, POLL));
+    }
+
+    void repeatUntil(Runnable step, Callable<Boolean> condition) {
+        eventually("the end of the steps")
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(1))
+                .until(() -> {
+                    step.run();
+                    return condition.call();
+                });
+    }
+
+    /** Writes orders, and runs the program until the last one is paid. */
+    void orderAndPay(String... values) {
+        order(values);
+        repeatUntil(this::step, () -> payments().contains(values[values.length - 1]));
+    }
+
+    /** A last order shows that no repeated payment follows. */
+    void assertPays(String... values) {
+        orderAndPay("last");
+        List<String> expected = new ArrayList<>(List.of(values));
+        expected.add("last");
+        assertThat(payments()).isEqualTo(expected);
+    }
+
+    List<String> payments() {
+        return kafka.records("payments").stream().map(TopicRecord::value).toList();
+    }
+
+    /** The ways in which the next transaction with records fails. */
+    enum Fault {
+        ABORT,
+        DOUBT_COMMITTED,
+        DOUBT_NOT_COMMITTED
+    }
+
+    void strike(Fault fault) {
+        var commit = kafka.faults().on(ApiKey.END_TXN).where(EndTxnRequestData.class, EndTxnRequestData::committed);
+        switch (fault) {
+            case ABORT -> kafka.faults().on(ApiKey.PRODUCE).topic("payments").answerWith(Errors.TRANSACTION_ABORTABLE);
+            case DOUBT_COMMITTED ->
+                commit.changeAnswer(
+                        EndTxnResponseData.class, answer -> answer.setErrorCode(Errors.PRODUCER_FENCED.code()));
+            case DOUBT_NOT_COMMITTED -> commit.answerWith(Errors.PRODUCER_FENCED);
+        }
+    }
+
+    @Override
+    public void close() {
+        if (consumer != null) {
+            consumer.close(CloseOptions.timeout(Duration.ofSeconds(1)));
+        }
+        if (producer != null) {
+            producer.close();
+        }
+        admin.close();
+    }
+}

@@ -1,0 +1,28 @@
+package io.github.kafkatxn.contract.producer.poll;
+
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Timeout;
+
+/** A new cluster with the two topics, and a program that has not started yet. */
+@Timeout(180)
+abstract class PollFixture {
+    /** A group of the classic protocol forms at once. */
+    static final String NO_DELAY = "group.initial.rebalance.delay.ms=0";
+
+    ReferenceCluster kafka;
+    Payer payer;
+
+    @BeforeEach
+    void createTopics(ReferenceCluster cluster) {
+        kafka = cluster;
+        kafka.createTopics("orders:1", "payments:1");
+        payer = new Payer(kafka, "payer");
+    }
+
+    @AfterEach
+    void closeProgram() {
+        payer.close();
+    }
+}

@@ -1,0 +1,258 @@
+package io.github.kafkatxn.contract.producer.poll;
+
+import static io.github.kafkatxn.contract.producer.poll.Payer.GROUP;
+import static io.github.kafkatxn.contract.producer.poll.Payer.ORDERS;
+import static io.github.kafkatxn.contract.producer.poll.Payer.POLL;
+import static io.github.kafkatxn.contract.producer.poll.Payer.UNREADABLE;
+import static io.github.kafkatxn.contract.producer.poll.Payer.pay;
+import static io.github.kafkatxn.contract.support.Calls.error;
+import static io.github.kafkatxn.contract.support.ClusterProbe.get;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.producer.poll.Payer.Fault;
+import io.github.kafkatxn.producer.Transaction;
+import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RecordDeserializationException;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** After a transaction that is not committed, the next poll returns exactly the records that are not committed. */
+@WithKafka(properties = PollFixture.NO_DELAY)
+@SuppressWarnings("FutureReturnValueIgnored") // The commit returns the failure.
+class PollRecoveryTest extends PollFixture {
+    @ParameterizedTest
+    @CsvSource({
+        "classic, ABORT",
+        "classic, DOUBT_COMMITTED",
+        "consumer, DOUBT_NOT_COMMITTED",
+        "consumer, DOUBT_COMMITTED",
+        "assign, DOUBT_NOT_COMMITTED"
+    })
+    void aFaultHitsTheFirstAndALaterTransaction(String membership, Fault fault) {
+        payer.start(membership).strike(fault);
+        payer.orderAndPay("a", "b");
+        payer.strike(fault);
+        payer.orderAndPay("c", "d");
+
+        payer.assertPays("a", "b", "c", "d");
+        assertThat(payer.errors)
+                .hasSize(2)
+                .allSatisfy(error -> assertThat(error.nextStep())
+                        .contains("Transaction.poll")
+                        .doesNotContain("rewind", "seek"));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aWrappedConsumerRecoversToo(Fault fault) {
+        payer.start("assign").wrapConsumer();
+        payer.orderAndPay("a");
+        payer.strike(fault);
+        payer.orderAndPay("b", "c");
+
+        payer.assertPays("a", "b", "c");
+    }
+
+    @Test
+    void recordsComeAgainAfterAnExceptionBeforeTheFirstSend() {
+        payer.start("assign").order("a", "b");
+        try (var transaction = payer.begin()) {
+            payer.awaitRecords(transaction);
+        }
+
+        payer.assertPays("a", "b");
+    }
+
+    @Test
+    @Tag("exhaustive")
+    void aPollWithoutTheCommittedOffsetsReturnsNothingAndTheNextOneSeeks() {
+        payer.start("assign").order("a");
+        try (var transaction = payer.begin()) {
+            payer.awaitRecords(transaction);
+        }
+        payer.order("b");
+        FaultRule outage =
+                kafka.faults().on(ApiKey.OFFSET_FETCH).everyTime().answerWith(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+        try (var transaction = payer.begin()) {
+            assertThat(transaction.poll(payer.consumer, POLL)).isEmpty();
+            transaction.commit().orElseThrow();
+        }
+        outage.remove();
+
+        payer.assertPays("a", "b");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, b c d e f", "4, e f"})
+    void aFailureKeepsTheSeekThatPrecededItsPoll(long offset, String afterTheSeek) {
+        payer.start("assign").orderAndPay("a", "b", "c");
+        payer.order("d", "e", "f");
+        payer.consumer.seek(ORDERS, offset);
+        payer.strike(Fault.ABORT);
+
+        payer.assertPays(("a b c " + afterTheSeek).split(" "));
+    }
+
+    @Test
+    void aFailureObeysACommitThatHasFollowedItsPoll() {
+        payer.start("assign").orderAndPay("a");
+        payer.order("unwanted", "b");
+        try (var transaction = payer.begin()) {
+            payer.awaitRecords(transaction);
+        }
+        payer.consumer.commitSync(Map.of(ORDERS, new OffsetAndMetadata(2)));
+
+        payer.assertPays("a", "b");
+    }
+
+    /** With the metadata of the last poll, the coordinator would accept the offsets, and "a" would be paid twice. */
+    @Test
+    void theCommitUsesTheMemberOfTheFirstPoll() {
+        payer.start("classic").order("a");
+        try (var transaction = payer.begin()) {
+            var first = payer.awaitRecords(transaction);
+            get(payer.admin
+                    .removeMembersFromConsumerGroup(GROUP, new RemoveMembersFromConsumerGroupOptions())
+                    .all());
+            try (var other = new Payer(kafka, "other").start("classic")) {
+                other.repeatUntil(other::step, () -> !other.payments().isEmpty());
+            }
+            payer.order("b");
+            var second = payer.awaitRecords(transaction);
+            pay(transaction, first);
+            pay(transaction, second);
+
+            assertThat(error(transaction.commit()).action()).isEqualTo(Action.ABORT_AND_REPLAY);
+        }
+
+        payer.assertPays("a", "b");
+    }
+
+    @Test
+    void recordsThatFollowACommitInTheRebalanceListenerGoToTheNextTransaction() {
+        var open = new AtomicReference<Transaction<String, String>>();
+        payer.start("classic").order("a");
+        payer.consumer.subscribe(List.of("orders"), new ConsumerRebalanceListener() {
+            @Override
+            public void onPartitionsRevoked(Collection<TopicPartition> partitions) {}
+
+            @Override
+            public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+                open.get().commit().orElseThrow();
+            }
+        });
+        open.set(payer.begin());
+
+        assertThat(open.get().poll(payer.consumer, POLL.multipliedBy(1_200))).isEmpty();
+        payer.assertPays("a");
+    }
+
+    /** The producer has never sent offsets for the topic, so only the consumer knows its old id. */
+    @Test
+    void anInputThatIsRecreatedInTheFirstTransactionIsReadFromItsBeginning() {
+        payer.start("assign").order("deleted");
+        try (var transaction = payer.begin()) {
+            pay(transaction, payer.awaitRecords(transaction));
+            get(payer.admin.deleteTopics(List.of("orders")).all());
+            kafka.createTopics("orders:1");
+            payer.order("a", "b");
+
+            assertThat(error(transaction.commit()).action()).isEqualTo(Action.ABORT_AND_RESET_POSITIONS);
+        }
+
+        payer.assertPays("a", "b");
+    }
+
+    @Test
+    void aFailedTransactionOfADirectPollIsReplayed() {
+        payer.start("assign").orderAndPay("a");
+        payer.order("b");
+        payer.strike(Fault.ABORT);
+        var records = payer.await(() -> payer.consumer.poll(POLL));
+        try (var transaction = payer.begin()) {
+            pay(transaction, records);
+            transaction.sendOffsetsToTransaction(records.nextOffsets(), payer.consumer.groupMetadata());
+            assertThat(transaction.commit().isSuccess()).isFalse();
+        }
+
+        payer.assertPays("a", "b");
+    }
+
+    /** The exception ends the transaction. If that had the record "a", it would come again forever. */
+    @Test
+    void aProgramThatPollsTwiceAndCatchesOutsideMeetsAnUnreadableRecordOnce() {
+        payer.start("assign").order("a", UNREADABLE, "b");
+        List<Long> skipped = new ArrayList<>();
+
+        payer.repeatUntil(
+                () -> {
+                    try (var transaction = payer.begin()) {
+                        pay(transaction, payer.awaitRecords(transaction));
+                        pay(transaction, transaction.poll(payer.consumer, POLL));
+                        transaction.commit().orElseThrow();
+                    } catch (RecordDeserializationException e) {
+                        skipped.add(e.offset());
+                        payer.consumer.seek(e.topicPartition(), e.offset() + 1);
+                    }
+                },
+                () -> payer.payments().contains("b"));
+
+        assertThat(skipped).containsExactly(1L);
+        payer.assertPays("a", "b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"commit", "fault", "close"})
+    void theLetterOfAnUnreadableRecordIsCommittedOnceWithItsOffset(String firstEnd) {
+        payer.start("assign").order(UNREADABLE);
+        List<String> ends = new ArrayList<>(List.of(firstEnd));
+
+        payer.repeatUntil(
+                () -> {
+                    try (var transaction = payer.begin()) {
+                        try {
+                            pay(transaction, transaction.poll(payer.consumer, POLL));
+                        } catch (RecordDeserializationException e) {
+                            String end = ends.isEmpty() ? "commit" : ends.remove(0);
+                            if (end.equals("fault")) {
+                                payer.strike(Fault.DOUBT_NOT_COMMITTED);
+                            }
+                            transaction.send(new ProducerRecord<>("payments", "letter"));
+                            payer.consumer.seek(e.topicPartition(), e.offset() + 1);
+                            if (end.equals("close")) {
+                                return;
+                            }
+                        }
+                        transaction.commit().orElseThrow();
+                    } catch (TxnException e) {
+                        payer.follow(e);
+                    }
+                },
+                () -> !payer.payments().isEmpty());
+
+        payer.consumer.close();
+        payer.newConsumer("assign");
+        payer.assertPays("letter");
+        assertThat(payer.errors).map(TxnError::action).doesNotContain(Action.STOP);
+    }
+}

@@ -1,0 +1,97 @@
+package io.github.kafkatxn.internal.client;
+
+import static io.github.kafkatxn.internal.client.ConsumerInternals.field;
+import static io.github.kafkatxn.internal.client.ConsumerInternals.read;
+
+import java.lang.ref.WeakReference;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.apache.kafka.clients.Metadata;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.internals.AutoOffsetResetStrategy;
+import org.apache.kafka.clients.consumer.internals.SubscriptionState;
+import org.apache.kafka.clients.consumer.internals.SubscriptionState.FetchPosition;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads what a {@link KafkaConsumer} of the application has no API for. It changes nothing, and never waits. It does
+ * not keep the consumer alive, so the caller must hold the consumer during each call.
+ */
+public final class ConsumerState {
+    private final List<String> neededSettings = new ArrayList<>();
+
+    // These two lead to the rebalance listener, which usually refers to its consumer.
+    private final WeakReference<SubscriptionState> subscriptions;
+    private final WeakReference<Metadata> metadata;
+
+    private final Field epochOfPosition;
+
+    /**
+     * The offset of the next record that a consumer returns.
+     *
+     * @param sought whether a seek or a reset has set the position, and no poll has moved it since
+     */
+    public record Position(long offset, boolean sought) {}
+
+    /**
+     * @throws ReflectiveOperationException for a wrapper or a mock. If this version of kafka-clients has other
+     *     internals, it can also be a {@code RuntimeException} or a {@code LinkageError}
+     */
+    public ConsumerState(Consumer<?, ?> consumer) throws ReflectiveOperationException {
+        if (!(consumer instanceof KafkaConsumer)) {
+            throw new NoSuchFieldException(consumer.getClass().getName() + " is no KafkaConsumer");
+        }
+        Object delegate = read(consumer, "delegate");
+        SubscriptionState state = (SubscriptionState) read(delegate, "subscriptions");
+        this.subscriptions = new WeakReference<>(state);
+        this.metadata = new WeakReference<>((Metadata) read(delegate, "metadata"));
+        this.epochOfPosition = FetchPosition.class.getDeclaredField("offsetEpoch");
+        epochOfPosition.setAccessible(true);
+
+        Object committer = ConsumerInternals.isClassic(delegate) ? read(delegate, "coordinator") : delegate;
+        if (field(committer, "autoCommitEnabled").getBoolean(committer)) {
+            neededSettings.add("enable.auto.commit=false, or it also commits the offsets of aborted transactions");
+        }
+        if (read(delegate, "isolationLevel") != IsolationLevel.READ_COMMITTED) {
+            neededSettings.add("isolation.level=read_committed, or it also returns aborted records");
+        }
+        if (read(state, "defaultResetStrategy").equals(AutoOffsetResetStrategy.LATEST)) {
+            neededSettings.add("auto.offset.reset=earliest, or it skips records of each partition that has no committed"
+                    + " offset yet. To start at the end, reset the offsets of the group once, before its first start");
+        }
+        // If a later client lacks one of these methods, fail here instead of in a poll.
+        position(new TopicPartition("", 0));
+        topicId("");
+    }
+
+    /** {@return the properties that the consumer needs for exactly-once and does not have, each with its reason} */
+    public List<String> neededSettings() {
+        return List.copyOf(neededSettings);
+    }
+
+    /** {@return the position; null if the partition is not assigned, or has no position yet} */
+    public @Nullable Position position(TopicPartition partition) {
+        FetchPosition position = Objects.requireNonNull(subscriptions.get()).positionOrNull(partition);
+        if (position == null) {
+            return null;
+        }
+        try {
+            // A poll notes the leader epoch of the last record batch, and a seek to a plain offset has none.
+            return new Position(position.offset, Optional.empty().equals(epochOfPosition.get(position)));
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException("the field was made accessible", e);
+        }
+    }
+
+    /** {@return the id by which the consumer fetches a topic; null if it knows none} */
+    public @Nullable Uuid topicId(String topic) {
+        return Objects.requireNonNull(metadata.get()).topicIds().get(topic);
+    }
+}

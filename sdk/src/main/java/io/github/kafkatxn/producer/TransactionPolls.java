@@ -1,0 +1,203 @@
+package io.github.kafkatxn.producer;
+
+import io.github.kafkatxn.internal.time.Deadline;
+import io.github.kafkatxn.producer.PolledInput.PassedRecordsException;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.RecordDeserializationException;
+import org.apache.kafka.common.errors.WakeupException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Polls consumers for one transaction, and adds their offsets before its commit. Runs on the owner thread. */
+final class TransactionPolls {
+    private static final Logger LOG = LoggerFactory.getLogger(TransactionalProducer.class);
+    private static final String TAKE_ALL = "go through all records of Transaction.poll, without a break, and send no"
+            + " offsets for them. To skip a record, send nothing for it. To give up, abort the transaction.";
+
+    private final ProducerCore<?, ?> core;
+    private final Transaction<?, ?> transaction;
+    private final TransactionInputs<?, ?> inputs;
+
+    /** A refused send of another thread reads this list too. */
+    private final List<Source> sources = new CopyOnWriteArrayList<>();
+
+    private final List<PolledRecords<?, ?>> results = new ArrayList<>();
+
+    private static final class Source {
+        final Consumer<?, ?> consumer;
+        final PolledInput input;
+
+        /** Until then, an unreadable record waits for the next transaction. */
+        @Nullable
+        Deadline heldUntil;
+
+        Source(Consumer<?, ?> consumer, PolledInput input) {
+            this.consumer = consumer;
+            this.input = input;
+        }
+    }
+
+    TransactionPolls(ProducerCore<?, ?> core, Transaction<?, ?> transaction, TransactionInputs<?, ?> inputs) {
+        this.core = core;
+        this.transaction = transaction;
+        this.inputs = inputs;
+    }
+
+    <K, V> ConsumerRecords<K, V> poll(Consumer<K, V> consumer, Duration timeout) {
+        PolledInput input = core.advice.consumers.of(consumer, transaction.transactionalId());
+        Source source;
+        try {
+            source = source(consumer, input);
+            if (source.heldUntil != null && !source.heldUntil.hasPassed()) {
+                return nothingAfterPause(timeout);
+            }
+            input.checkPositions(consumer, true);
+        } catch (RuntimeException e) {
+            if (!SeekBack.isTemporary(e)) {
+                throw e;
+            }
+            if (core.advice.seekWarnings.allows(e.getClass(), System.nanoTime())) {
+                LOG.warn(
+                        "{}: could not fetch the committed offsets; the next poll tries again. The group coordinator"
+                                + " may be unavailable, or an open transaction may contain these offsets: {}",
+                        transaction.transactionalId(),
+                        e.toString());
+            }
+            return nothingAfterPause(timeout);
+        }
+        try {
+            PolledRecords<K, V> records = input.poll(consumer, timeout);
+            if (!transaction.isOpen()) {
+                // A rebalance listener or another thread has ended the transaction. The next one receives the records.
+                return ConsumerRecords.empty();
+            }
+            if (!records.isEmpty()) {
+                results.add(records);
+            }
+            return records;
+        } catch (RecordDeserializationException e) {
+            // If the exception ended a transaction with records, they would come again, and so would the exception.
+            // A program that polls until it has enough records would wait forever, so it gets the exception later.
+            if (input.hasRecords() && source.heldUntil == null) {
+                source.heldUntil =
+                        Deadline.in(core.settings.transactionTimeout().dividedBy(2));
+                return ConsumerRecords.empty();
+            }
+            input.noteUnreadable(consumer, e.topicPartition(), e.offset());
+            throw e;
+        }
+    }
+
+    private Source source(Consumer<?, ?> consumer, PolledInput input) {
+        for (Source source : sources) {
+            if (source.input.equals(input)) {
+                return source;
+            }
+        }
+        input.resume(consumer);
+        Source source = new Source(consumer, input);
+        sources.add(source);
+        return source;
+    }
+
+    private static <K, V> ConsumerRecords<K, V> nothingAfterPause(Duration timeout) {
+        if (!Deadline.in(timeout.compareTo(SeekBack.PAUSE) < 0 ? timeout : SeekBack.PAUSE)
+                .awaitUnlessInterrupted()) {
+            throw new InterruptException("an interrupt has ended the poll");
+        }
+        return ConsumerRecords.empty();
+    }
+
+    /** Any thread may call this. */
+    void outputFollows() {
+        for (int i = 0; i < sources.size(); i++) {
+            sources.get(i).input.outputFollows();
+        }
+    }
+
+    /** Adds the offsets of all polls, or fails the transaction. */
+    void addOffsets() {
+        if (!results.isEmpty()) {
+            inputs.failIfInterrupted(); // First, because an interrupt explains records that were left out.
+        }
+        for (PolledRecords<?, ?> records : results) {
+            records.leftOut().ifPresent(this::refuseForRecord);
+        }
+        for (Source source : sources) {
+            if (transaction.failure().isEmpty()) {
+                checkPositions(source);
+            }
+            ConsumerGroupMetadata member = source.input.member();
+            if (member != null && transaction.failure().isEmpty()) {
+                inputs.polledOffsets(withOwnOffsets(source.input), member, source.input.topicIds());
+            }
+            transaction.failure().map(SeekBack::recreatedTopics).ifPresent(source.input::noteRecreated);
+        }
+    }
+
+    private void checkPositions(Source source) {
+        try {
+            source.input.checkPositions(source.consumer, false);
+        } catch (PassedRecordsException e) {
+            refuse(e.reason, "change the code. " + PassedRecordsException.REMEDY);
+        } catch (RuntimeException e) {
+            if (e instanceof WakeupException) {
+                source.consumer.wakeup(); // It belongs to the next poll.
+            }
+            transaction.fail(e);
+        }
+    }
+
+    /** {@return the polled offsets} If the application has sent the same ones, their metadata stays. */
+    private Map<TopicPartition, OffsetAndMetadata> withOwnOffsets(PolledInput input) {
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>(input.nextOffsets());
+        offsets.replaceAll((partition, polled) -> {
+            OffsetAndMetadata own = inputs.ownOffsets().getOrDefault(partition, polled);
+            if (own.offset() != polled.offset()) {
+                refuse(
+                        "the code has sent the offset " + own.offset() + " for " + partition
+                                + ", but the transaction has polled up to " + polled.offset() + ".",
+                        TAKE_ALL);
+            }
+            return own;
+        });
+        return offsets;
+    }
+
+    private void refuseForRecord(ConsumerRecord<?, ?> record) {
+        refuse(
+                "the code has not finished the offset " + record.offset() + " of " + record.topic() + "-"
+                        + record.partition() + ", which the commit would skip.",
+                TAKE_ALL);
+    }
+
+    private void refuse(String why, String nextStep) {
+        transaction.failWith(UsageErrors.unsafe(Operation.COMMIT, why, nextStep));
+    }
+
+    /** @param error null after a success */
+    void commitEnded(@Nullable TxnError error) {
+        for (Source source : sources) {
+            if (error == null) {
+                source.input.noteCommitted();
+            } else if (error.inDoubt()) {
+                source.input.noteDoubt();
+            }
+        }
+    }
+}

@@ -1,0 +1,87 @@
+package io.github.kafkatxn.producer;
+
+import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnException;
+import io.github.kafkatxn.result.internal.ErrorLink;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the failures that have cost records until the application reads them. Thread-safe.
+ *
+ * <p>A program that ignores the result of a commit would go on without those records, so its next transaction must not
+ * begin. A program that tests only the type of the result is right, although it has read nothing. So an abort counts as
+ * reading, and the refusal asks for {@code RECREATE}, which each caller of {@code beginTransaction} has to expect.
+ */
+final class UnreadFailures {
+    private volatile @Nullable TxnError ofCommit;
+
+    /** Apart from the other one, because another thread can send late while the next transaction commits. */
+    private volatile @Nullable TxnError ofLateSend;
+
+    /** @param error with a link that nobody has read; null after a success */
+    void commitEnded(@Nullable TxnError error) {
+        ofCommit = error;
+    }
+
+    void abortCalled() {
+        ofCommit = null;
+    }
+
+    /** @param error with a link that nobody has read */
+    synchronized void sentAfterCommit(TxnError error) {
+        if (unread(ofLateSend).isEmpty()) {
+            ofLateSend = error;
+        }
+    }
+
+    /** {@return the reason why the next transaction must not begin} */
+    Optional<IllegalStateException> ignored() {
+        return unread(ofCommit)
+                .map(error -> ignored("the failure of a commit. Check the result of each commit()", error))
+                .or(() -> unread(ofLateSend)
+                        .map(error -> ignored(
+                                "a record that was sent after its commit. Send all records before commit()", error)));
+    }
+
+    private static IllegalStateException ignored(String what, TxnError error) {
+        return new IllegalStateException(
+                "records were not committed, and the application has ignored " + what + ". The ignored error: "
+                        + error.description(),
+                error.cause());
+    }
+
+    private static Optional<TxnError> unread(@Nullable TxnError error) {
+        ErrorLink link = error == null ? null : ErrorLink.of(error);
+        return link == null || link.isRead() ? Optional.empty() : Optional.ofNullable(error);
+    }
+
+    /** The future of a record that was not sent. A call of {@code get} reads its error. */
+    static final class RefusedSend extends CompletableFuture<RecordMetadata> {
+        private final @Nullable ErrorLink link;
+
+        RefusedSend(TxnError error, TxnException exception) {
+            this.link = ErrorLink.of(error);
+            completeExceptionally(exception);
+        }
+
+        @Override
+        public RecordMetadata get() throws InterruptedException, ExecutionException {
+            if (link != null) {
+                link.markRead();
+            }
+            return super.get();
+        }
+
+        @Override
+        public RecordMetadata get(long timeout, TimeUnit unit)
+                throws InterruptedException, ExecutionException, TimeoutException {
+            return get();
+        }
+    }
+}
