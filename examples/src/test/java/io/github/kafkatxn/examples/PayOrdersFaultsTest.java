@@ -6,6 +6,7 @@ import io.github.kafkatxn.apache.ApacheKafka;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.examples.PayOrdersRun.Program;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -24,15 +25,15 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The program of the guide pays each order once, with both group protocols and both reset policies. The first fault of
- * a run meets a group without offsets. {@code -Dsimulation.seed=N} repeats a run, but not the timing of its threads.
+ * The programs of the guide pay each order once, with both group protocols. The first fault of a run meets a group
+ * without offsets. {@code -Dsimulation.seed=N} repeats a run, but not the timing of its threads.
  * {@code -Dsimulation.seeds=N} draws that many new seeds.
  */
 @Tag("exhaustive")
 @Timeout(300)
 class PayOrdersFaultsTest {
     private static final List<String> PROTOCOLS = List.of("classic", "consumer");
-    private static final List<String> POLICIES = List.of("earliest", "latest");
+    private static final List<Program> PROGRAMS = List.of(Program.values());
 
     /** The first five need only an admin client and held responses, so they also run on Apache Kafka. */
     private enum Fault {
@@ -50,10 +51,11 @@ class PayOrdersFaultsTest {
         RESTART;
 
         /** These are the limits in the Javadoc of {@code rewind}, and of the producer's topic ids. */
-        boolean isAllowed(boolean hasOffsets, String policy) {
+        boolean isAllowed(boolean hasOffsets, Program program) {
             return switch (this) {
-                case INPUT_RECREATED, INPUT_RECREATED_AND_FENCED -> hasOffsets && policy.equals("earliest");
-                case REBALANCE, RESTART -> hasOffsets || policy.equals("earliest");
+                case INPUT_RECREATED, INPUT_RECREATED_AND_FENCED ->
+                    program == Program.POLL || (hasOffsets && program == Program.OWN_POLLS);
+                case REBALANCE, RESTART -> hasOffsets || program != Program.OWN_POLLS_FROM_LATEST;
                 default -> true;
             };
         }
@@ -68,29 +70,29 @@ class PayOrdersFaultsTest {
         void during(ApiKeys request, int orders, Step step) throws Exception;
     }
 
-    /** Four seeds in a row cover each pair of a protocol and a policy. */
+    /** Six seeds in a row cover each pair of a protocol and a program. */
     static Stream<Arguments> runs() {
         Long seed = Long.getLong("simulation.seed");
         long first = seed != null ? seed : Integer.getInteger("simulation.seeds") != null ? System.nanoTime() : 1;
-        return LongStream.range(first, first + (seed != null ? 1 : Integer.getInteger("simulation.seeds", 4)))
+        return LongStream.range(first, first + (seed != null ? 1 : Integer.getInteger("simulation.seeds", 6)))
                 .mapToObj(each -> arguments(
-                        each, PROTOCOLS.get(Math.floorMod(each, 2)), POLICIES.get(Math.floorMod(each / 2, 2))));
+                        each, PROTOCOLS.get(Math.floorMod(each, 2)), PROGRAMS.get(Math.floorMod(each / 2, 3))));
     }
 
     @ParameterizedTest(name = "seed {0}: {1}, {2}")
     @MethodSource("runs")
-    void eachOrderIsPaidOnceUnderDrawnFaults(long seed, String protocol, String policy) throws Exception {
+    void eachOrderIsPaidOnceUnderDrawnFaults(long seed, String protocol, Program program) throws Exception {
         Random random = new Random(seed);
         List<Fault> faults = new ArrayList<>(List.of(Fault.values()));
-        faults.removeIf(fault -> !fault.isAllowed(true, policy));
+        faults.removeIf(fault -> !fault.isAllowed(true, program));
         do {
             Collections.shuffle(faults, random);
-        } while (!faults.get(0).isAllowed(false, policy));
+        } while (!faults.get(0).isAllowed(false, program));
         System.out.println("seed " + seed + ": " + faults);
 
         try (var kafka = ReferenceCluster.start()) {
             String servers = kafka.bootstrapServers();
-            var run = new PayOrdersRun(servers, Map.of("bootstrap.servers", servers), protocol, policy);
+            var run = new PayOrdersRun(servers, Map.of("bootstrap.servers", servers), protocol, program);
             try {
                 run.start();
                 for (Fault fault : faults) {
@@ -107,21 +109,22 @@ class PayOrdersFaultsTest {
 
     @Test
     void eachOrderIsPaidOnceOnApacheKafka() throws Exception {
-        onApacheKafka(Map.of("consumer", "earliest", "classic", "latest"));
+        onApacheKafka(Map.of("consumer", Program.POLL, "classic", Program.OWN_POLLS_FROM_LATEST));
     }
 
     @Test
     @Tag("nightly")
-    void eachOrderIsPaidOnceOnApacheKafkaWithTheOtherPolicies() throws Exception {
-        onApacheKafka(Map.of("consumer", "latest", "classic", "earliest"));
+    void eachOrderIsPaidOnceOnApacheKafkaWithTheOtherPrograms() throws Exception {
+        onApacheKafka(Map.of("consumer", Program.OWN_POLLS_FROM_LATEST, "classic", Program.OWN_POLLS));
+        onApacheKafka(Map.of("consumer", Program.OWN_POLLS, "classic", Program.POLL));
     }
 
-    private static void onApacheKafka(Map<String, String> policies) throws Exception {
+    private static void onApacheKafka(Map<String, Program> programs) throws Exception {
         try (var kafka =
                 ApacheKafka.builder().relayed().longBrokerSessionTimeout().start()) {
             for (String protocol : PROTOCOLS) {
-                String policy = policies.get(protocol);
-                var run = new PayOrdersRun(kafka.bootstrapServers(), kafka.relayedConfig(), protocol, policy);
+                Program program = programs.get(protocol);
+                var run = new PayOrdersRun(kafka.bootstrapServers(), kafka.relayedConfig(), protocol, program);
                 Hold hold = (request, orders, step) -> {
                     try (var held = kafka.relay().holdResponses(request, run.id)) {
                         run.order(orders);
@@ -132,7 +135,7 @@ class PayOrdersFaultsTest {
                 try {
                     run.start();
                     for (Fault fault : List.of(Fault.values()).subList(0, 5)) {
-                        if (fault.isAllowed(true, policy)) {
+                        if (fault.isAllowed(true, program)) {
                             strike(run, hold, fault, 6);
                             run.awaitPayments();
                         }

@@ -34,6 +34,7 @@ final class PayOrdersRun {
     private final Map<String, Object> client;
     private final Map<String, Object> producerProperties;
     private final Map<String, Object> consumerProperties;
+    private final Program program;
     private final Admin admin;
     private final KafkaConsumer<String, String> payments;
     private final List<String> expected = new ArrayList<>();
@@ -41,10 +42,19 @@ final class PayOrdersRun {
     private final List<Running> instances = new ArrayList<>();
     private int orders;
 
-    private record Running(PayOrders program, CompletableFuture<Void> ended) {}
+    private record Running(Runnable stop, CompletableFuture<Void> ended) {}
+
+    /** {@link PayOrders}, or {@link PayOrdersWithOwnPolls} with one of the two reset policies. */
+    enum Program {
+        POLL,
+        OWN_POLLS,
+        OWN_POLLS_FROM_LATEST
+    }
 
     /** @param producerProperties can lead through a relay */
-    PayOrdersRun(String servers, Map<String, Object> producerProperties, String protocol, String reset) {
+    PayOrdersRun(String servers, Map<String, Object> producerProperties, String protocol, Program program) {
+        this.program = program;
+        String reset = program == Program.OWN_POLLS_FROM_LATEST ? "latest" : "earliest";
         this.client = Map.of("bootstrap.servers", servers);
         this.producerProperties = producerProperties;
         this.consumerProperties = new HashMap<>(client);
@@ -88,13 +98,22 @@ final class PayOrdersRun {
                 .build();
         Map<String, Object> properties = new HashMap<>(consumerProperties);
         properties.put("client.id", transactionalId + "-consumer");
-        var program = new PayOrders(settings, properties);
-        instances.add(new Running(program, CompletableFuture.runAsync(program::run, task -> new Thread(task).start())));
+        if (program == Program.POLL) {
+            var polling = new PayOrders(settings, properties);
+            startThread(polling::run, () -> polling.running = false);
+        } else {
+            var rewinding = new PayOrdersWithOwnPolls(settings, properties);
+            startThread(rewinding::run, () -> rewinding.running = false);
+        }
+    }
+
+    private void startThread(Runnable run, Runnable stop) {
+        instances.add(new Running(stop, CompletableFuture.runAsync(run, task -> new Thread(task).start())));
     }
 
     void stopLastInstance() {
         Running last = instances.remove(instances.size() - 1);
-        last.program().running = false;
+        last.stop().run();
         last.ended().join();
     }
 
@@ -170,7 +189,7 @@ final class PayOrdersRun {
     }
 
     void close() {
-        instances.forEach(instance -> instance.program().running = false);
+        instances.forEach(instance -> instance.stop().run());
         instances.forEach(
                 instance -> instance.ended().handle((done, failure) -> null).join());
         payments.close();

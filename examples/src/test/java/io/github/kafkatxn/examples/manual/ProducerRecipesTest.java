@@ -1,6 +1,5 @@
 package io.github.kafkatxn.examples.manual;
 
-import static io.github.kafkatxn.producer.Consumers.rewind;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
@@ -31,7 +30,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -124,15 +122,15 @@ class ProducerRecipesTest {
         try (var producer = ready(settings(kafka));
                 var consumer = consumer(kafka)) {
             consumer.assign(List.of(new TopicPartition("orders", 0)));
-            var orders = consumer.poll(Duration.ofMinutes(1));
             try (var transaction = withPayment(producer)) {
+                assertThat(transaction.poll(consumer, Duration.ofMinutes(1))).hasSize(1);
                 transaction.fail(reason); // commit() now returns ABORT_AND_REPLAY, so the usual recovery runs.
                 transaction.commit().orElseThrow();
             } catch (TxnException e) {
-                recoverOrEnd(consumer, orders, e);
+                recoverOrEnd(e);
             }
 
-            assertThat(consumer.poll(Duration.ofMinutes(1)))
+            assertThat(producer.beginTransaction().orElseThrow().poll(consumer, Duration.ofMinutes(1)))
                     .map(ConsumerRecord::value)
                     .containsExactly("10 EUR");
             assertThat(kafka.records("payments")).isEmpty();
@@ -149,11 +147,12 @@ class ProducerRecipesTest {
                 var consumer = consumer(kafka)) {
             consumer.assign(List.of(new TopicPartition("orders", 0)));
             Runnable payNextPoll = () -> {
-                var orders = consumer.poll(Duration.ofMinutes(1));
                 try (var transaction = withPayment(fenced)) {
+                    assertThat(transaction.poll(consumer, Duration.ofMinutes(1)))
+                            .hasSize(1);
                     transaction.commit().orElseThrow();
                 } catch (TxnException e) {
-                    recoverOrEnd(consumer, orders, e);
+                    recoverOrEnd(e);
                 }
             };
 
@@ -166,11 +165,9 @@ class ProducerRecipesTest {
         }
     }
 
-    private static void recoverOrEnd(
-            KafkaConsumer<String, String> consumer, ConsumerRecords<String, String> orders, TxnException e) {
-        boolean running = true;
+    private static void recoverOrEnd(TxnException e) {
         switch (e.error().action()) {
-            case ABORT_AND_REPLAY, ABORT_AND_RESET_POSITIONS -> rewind(consumer, orders, e.error(), () -> running);
+            case ABORT_AND_REPLAY, ABORT_AND_RESET_POSITIONS -> {}
             case RECREATE, RETRY_CALL, STOP -> throw e; // The next start continues at the committed offsets.
         }
     }
@@ -322,6 +319,8 @@ class ProducerRecipesTest {
                 "payment-service",
                 "enable.auto.commit",
                 false,
+                "isolation.level",
+                "read_committed",
                 "auto.offset.reset",
                 "earliest");
         return new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
