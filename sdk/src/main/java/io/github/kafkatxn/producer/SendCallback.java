@@ -22,6 +22,7 @@ final class SendCallback<K, V> implements Callback {
 
     private final ProducerCore<K, V> core;
     private final Transaction<K, V> transaction;
+    private final long index;
     private final Callback user;
 
     /** The callback of an {@code OwnedRecord} needs no guard after a success. */
@@ -36,7 +37,8 @@ final class SendCallback<K, V> implements Callback {
     /** The client can reject a record that it has already put into a batch, and then calls back twice. */
     private boolean called;
 
-    SendCallback(ProducerCore<K, V> core, Transaction<K, V> transaction, Callback user, boolean trusted) {
+    SendCallback(ProducerCore<K, V> core, Transaction<K, V> transaction, long index, Callback user, boolean trusted) {
+        this.index = index;
         this.trusted = trusted;
         this.core = core;
         this.transaction = transaction;
@@ -58,7 +60,7 @@ final class SendCallback<K, V> implements Callback {
         if (trusted && exception == null) {
             user.onCompletion(metadata, null);
         } else {
-            transaction.observe(metadata, exception);
+            transaction.observe(index, metadata, exception);
             call(metadata, exception);
         }
     }

@@ -293,7 +293,9 @@ class ProducerRecipesTest {
 
     private static TxnResult<?> commitPayment(TransactionalProducer<String, String> producer) {
         try (var transaction = withPayment(producer)) {
-            return transaction.commit();
+            var result = transaction.commit();
+            result.error().ifPresent(error -> System.out.println(error.description()));
+            return result;
         }
     }
 

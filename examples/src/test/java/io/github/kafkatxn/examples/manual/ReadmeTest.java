@@ -39,7 +39,7 @@ class ReadmeTest {
     private static final Pattern CODE = Pattern.compile(
             "(ReadmeCode|MigrationCode|InDoubtCommitTest|PayOrdersInDoubtTest|Transfers"
                     + "|OneTransfer|PaymentService|PaymentProcessor|PaymentLoop|ListApp|Numbering"
-                    + "|ShareWorker|ShareWorkerMockTest|PayOrders|PayOrdersWithKafkaProducer|PayOrdersWithOwnPolls|ProducerRecipesTest"
+                    + "|ShareWorker|ShareWorkerMockTest|PayOrders|PayOrdersWithKafkaProducer|PayOrdersWithOwnPolls|ProducerRecipesTest|BadRecordGuideTest"
                     + "|Bank|BookedIds|TransferRequests|FailoverGuideTest|BankOnMySqlContract"
                     + "|LocalKafka|OrderController|PaymentsApplication|SerdesContract|SerdesGuideTest|DatabaseTest"
                     + "|AgentApplication|SecurePayment|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|JobGuideTest|Payments|PaymentsCheckTest"

@@ -35,6 +35,9 @@ public abstract class ProducerContracts {
     class Records extends RecordContract {}
 
     @Nested
+    class RefusedRecord extends RefusedRecordContract {}
+
+    @Nested
     class Delivery extends DeliveryContract {}
 
     @Nested

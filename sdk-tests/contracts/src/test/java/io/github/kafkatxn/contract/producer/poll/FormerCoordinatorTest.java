@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
-import io.github.kafkatxn.contract.producer.poll.Payer.Fault;
+import io.github.kafkatxn.contract.producer.poll.Payer.Mishap;
 import io.github.kafkatxn.producer.Consumers;
 import io.github.kafkatxn.result.TxnException;
 import java.util.List;
@@ -35,7 +35,7 @@ class FormerCoordinatorTest extends PollFixture {
 
     @ParameterizedTest
     @CsvSource({"true, ABORT", "true, DOUBT_COMMITTED", "false, DOUBT_COMMITTED"})
-    void theOffsetsOfAFormerCoordinatorRepeatNoRecord(boolean rewinds, Fault fault) {
+    void theOffsetsOfAFormerCoordinatorRepeatNoRecord(boolean rewinds, Mishap fault) {
         start("classic", rewinds);
         pay("a");
         FaultRule stale = replaceCoordinatorUnnoticed();
@@ -54,7 +54,7 @@ class FormerCoordinatorTest extends PollFixture {
         start("classic", true);
         pay("a");
         replaceCoordinatorUnnoticed();
-        payer.strike(Fault.DOUBT_COMMITTED);
+        payer.strike(Mishap.DOUBT_COMMITTED);
         pay("b");
         pay("c");
 
@@ -71,7 +71,7 @@ class FormerCoordinatorTest extends PollFixture {
                 .on(ApiKey.OFFSET_FETCH)
                 .node(kafka.leader(kafka.groupPartition(GROUP)))
                 .answerWith(Errors.NOT_COORDINATOR);
-        payer.strike(Fault.ABORT);
+        payer.strike(Mishap.ABORT);
 
         assertThatThrownBy(() -> pay("c")).hasMessageContainingAll("orders-0", "former group coordinator");
         assertThat(payer.payments()).containsExactly("a", "b");
@@ -81,7 +81,7 @@ class FormerCoordinatorTest extends PollFixture {
     void aDoubtBesideAnOrdinaryMoveOfTheCoordinatorDoesNotStop() {
         start("classic", false);
         pay("a");
-        payer.strike(Fault.DOUBT_COMMITTED);
+        payer.strike(Mishap.DOUBT_COMMITTED);
         pay("b");
         kafka.moveGroupCoordinator(GROUP, 1 - kafka.leader(kafka.groupPartition(GROUP)));
         pay("c");
@@ -99,7 +99,7 @@ class FormerCoordinatorTest extends PollFixture {
         get(payer.admin
                 .alterConsumerGroupOffsets(GROUP, Map.of(ORDERS, new OffsetAndMetadata(1)))
                 .all());
-        payer.strike(Fault.ABORT);
+        payer.strike(Mishap.ABORT);
         pay("c");
 
         assertThat(payer.payments()).containsExactly("a", "b", "b", "c");

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
@@ -184,21 +185,24 @@ final class Payer implements AutoCloseable {
     }
 
     /** The ways in which the next transaction with records fails. */
-    enum Fault {
+    enum Mishap {
         ABORT,
         DOUBT_COMMITTED,
         DOUBT_NOT_COMMITTED
     }
 
-    void strike(Fault fault) {
-        var commit = kafka.faults().on(ApiKey.END_TXN).where(EndTxnRequestData.class, EndTxnRequestData::committed);
+    void strike(Mishap fault) {
         switch (fault) {
             case ABORT -> kafka.faults().on(ApiKey.PRODUCE).topic("payments").answerWith(Errors.TRANSACTION_ABORTABLE);
             case DOUBT_COMMITTED ->
-                commit.changeAnswer(
-                        EndTxnResponseData.class, answer -> answer.setErrorCode(Errors.PRODUCER_FENCED.code()));
-            case DOUBT_NOT_COMMITTED -> commit.answerWith(Errors.PRODUCER_FENCED);
+                commit().changeAnswer(
+                                EndTxnResponseData.class, answer -> answer.setErrorCode(Errors.PRODUCER_FENCED.code()));
+            case DOUBT_NOT_COMMITTED -> commit().answerWith(Errors.PRODUCER_FENCED);
         }
+    }
+
+    private Fault commit() {
+        return kafka.faults().on(ApiKey.END_TXN).where(EndTxnRequestData.class, EndTxnRequestData::committed);
     }
 
     @Override

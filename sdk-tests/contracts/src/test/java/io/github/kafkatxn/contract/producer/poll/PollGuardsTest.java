@@ -67,7 +67,7 @@ class PollGuardsTest extends PollFixture {
         mock.assign(List.of(ORDERS));
         mock.updateBeginningOffsets(Map.of(ORDERS, 0L));
         payer.consumer = mock;
-        payer.strike(Payer.Fault.ABORT);
+        payer.strike(Payer.Mishap.ABORT);
 
         for (int i = 0; i < 2; i++) {
             mock.addRecord(new ConsumerRecord<>("orders", 0, 0, "key", "a"));

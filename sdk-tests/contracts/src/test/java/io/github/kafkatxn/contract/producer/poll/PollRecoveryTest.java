@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
-import io.github.kafkatxn.contract.producer.poll.Payer.Fault;
+import io.github.kafkatxn.contract.producer.poll.Payer.Mishap;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
@@ -48,7 +48,7 @@ class PollRecoveryTest extends PollFixture {
         "consumer, DOUBT_COMMITTED",
         "assign, DOUBT_NOT_COMMITTED"
     })
-    void aFaultHitsTheFirstAndALaterTransaction(String membership, Fault fault) {
+    void aFaultHitsTheFirstAndALaterTransaction(String membership, Mishap fault) {
         payer.start(membership).strike(fault);
         payer.orderAndPay("a", "b");
         payer.strike(fault);
@@ -64,7 +64,7 @@ class PollRecoveryTest extends PollFixture {
 
     @ParameterizedTest
     @EnumSource
-    void aWrappedConsumerRecoversToo(Fault fault) {
+    void aWrappedConsumerRecoversToo(Mishap fault) {
         payer.start("assign").wrapConsumer();
         payer.orderAndPay("a");
         payer.strike(fault);
@@ -108,7 +108,7 @@ class PollRecoveryTest extends PollFixture {
         payer.start("assign").orderAndPay("a", "b", "c");
         payer.order("d", "e", "f");
         payer.consumer.seek(ORDERS, offset);
-        payer.strike(Fault.ABORT);
+        payer.strike(Mishap.ABORT);
 
         payer.assertPays(("a b c " + afterTheSeek).split(" "));
     }
@@ -187,7 +187,7 @@ class PollRecoveryTest extends PollFixture {
     void aFailedTransactionOfADirectPollIsReplayed() {
         payer.start("assign").orderAndPay("a");
         payer.order("b");
-        payer.strike(Fault.ABORT);
+        payer.strike(Mishap.ABORT);
         var records = payer.await(() -> payer.consumer.poll(POLL));
         try (var transaction = payer.begin()) {
             pay(transaction, records);
@@ -235,7 +235,7 @@ class PollRecoveryTest extends PollFixture {
                         } catch (RecordDeserializationException e) {
                             String end = ends.isEmpty() ? "commit" : ends.remove(0);
                             if (end.equals("fault")) {
-                                payer.strike(Fault.DOUBT_NOT_COMMITTED);
+                                payer.strike(Mishap.DOUBT_NOT_COMMITTED);
                             }
                             transaction.send(new ProducerRecord<>("payments", "letter"));
                             payer.consumer.seek(e.topicPartition(), e.offset() + 1);

@@ -1,0 +1,129 @@
+package io.github.kafkatxn.examples.manual;
+
+import static io.github.kafkatxn.result.TxnResult.repeat;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
+
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.TopicRecord;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.result.TxnException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The section "A bad record" of {@code producer.md}. The producer refuses a record above 1,000 bytes. */
+@Timeout(120)
+@WithKafka
+@SuppressWarnings("FutureReturnValueIgnored") // If a record fails, the commit fails.
+class BadRecordGuideTest {
+    private final boolean running = true;
+    private ReferenceCluster kafka;
+    private KafkaConsumer<String, String> consumer;
+    private TransactionalProducer<String, String> producer;
+
+    private final Map<String, Integer> refusals = new HashMap<>();
+
+    private void pay() {
+        try (var transaction = producer.beginTransaction().orElseThrow()) {
+            var sources = new ArrayList<String>(); // one entry for each send
+            for (var order : transaction.poll(consumer, Duration.ofSeconds(1))) {
+                String source = order.topic() + "-" + order.partition() + "@" + order.offset();
+                sources.add(source);
+                switch (refusals.getOrDefault(source, 0)) {
+                    case 0 -> transaction.send(new ProducerRecord<>("payments", order.key(), "paid " + order.value()));
+                    case 1 -> transaction.send(new ProducerRecord<>("orders-dead", source, order.value()));
+                    default -> transaction.send(new ProducerRecord<>("orders-dead", source, "see the input"));
+                }
+            }
+            var result = repeat(transaction::commit, () -> running);
+            var refused = transaction.refusedRecord();
+            if (refused.isPresent() && refusals.merge(sources.get(refused.getAsInt()), 1, Integer::sum) <= 2) {
+                System.out.println("Refused: " + result.error().orElseThrow().description());
+                return; // The next poll returns the same orders.
+            }
+            result.orElseThrow();
+            sources.forEach(refusals::remove);
+        }
+    }
+
+    @BeforeEach
+    void connect(ReferenceCluster cluster) {
+        kafka = cluster;
+        kafka.createTopics("orders:1", "payments:1", "orders-dead:1");
+        Map<String, Object> properties = new HashMap<>(Map.of("bootstrap.servers", kafka.bootstrapServers()));
+        var settings = ProducerSettings.builder()
+                .properties(properties)
+                .transactionalId("payment-service-a")
+                .property("linger.ms", 1_000)
+                .property("max.request.size", 1_000);
+        producer = TransactionalProducer.create(settings.build(), StringSerializer::new, StringSerializer::new);
+        repeat(producer::init, () -> running).orElseThrow();
+        properties.putAll(Map.of("group.id", "payment-service", "enable.auto.commit", false));
+        properties.putAll(Map.of("isolation.level", "read_committed", "auto.offset.reset", "earliest"));
+        consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
+        consumer.assign(List.of(new TopicPartition("orders", 0)));
+    }
+
+    @AfterEach
+    void close() {
+        consumer.close();
+        producer.close();
+    }
+
+    @Test
+    void eachBadOrderGetsOneLetterAndATooLargeLetterOnlyNamesItsInput() {
+        for (int order = 0; order < 100; order++) {
+            kafka.produce(
+                    "orders", order == 30 ? "k".repeat(2_000) : "key", order == 60 ? "v".repeat(2_000) : "" + order);
+        }
+
+        payUntil(98);
+
+        assertThat(kafka.records("payments"))
+                .map(TopicRecord::value)
+                .isEqualTo(IntStream.range(0, 100)
+                        .filter(order -> order != 30 && order != 60)
+                        .mapToObj(order -> "paid " + order)
+                        .toList());
+        assertThat(kafka.records("orders-dead"))
+                .map(letter -> letter.key() + ": " + letter.value())
+                .containsExactly("orders-0@30: 30", "orders-0@60: see the input");
+        assertThat(refusals).isEmpty();
+    }
+
+    @Test
+    void aBrokerThatRefusesABatchWithoutNamingARecordCausesNoLetter() {
+        List.of("a", "b", "c").forEach(order -> kafka.produce("orders", "key", order));
+        kafka.faults().on(ApiKey.PRODUCE).topic("payments").answerWith(Errors.INVALID_RECORD);
+
+        assertThatExceptionOfType(TxnException.class)
+                .isThrownBy(() -> payUntil(3))
+                .matches(e -> e.error().recordLevel());
+        assertThat(refusals).isEmpty();
+    }
+
+    private void payUntil(int payments) {
+        await().atMost(Duration.ofMinutes(1)).pollInSameThread().until(() -> {
+            pay();
+            return kafka.records("payments").size() >= payments;
+        });
+    }
+}
