@@ -164,6 +164,7 @@ abstract class BankContract {
     /** With one attempt, each needless failure shows as a dead letter. */
     ExactlyOnceProcessor start(String group, JdbcTransform.Handler<String, Transfer> handler) {
         ExactlyOnceProcessor processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), group)
+                .otherGroups(other -> true)
                 .on(Bank.TRANSFERS, JdbcTransform.of(pool, handler))
                 .consumerProperty("fetch.max.wait.ms", 50)
                 .deadLetterTopic("transfers-dead")

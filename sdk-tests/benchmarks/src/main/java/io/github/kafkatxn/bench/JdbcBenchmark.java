@@ -91,6 +91,8 @@ final class JdbcBenchmark {
                         outputs.send(outputTopic, record.key(), record.value());
                     }))
                     .deadLetterTopic(deadLetters)
+                    // Each round applies the same input with a new group.
+                    .otherGroups(earlier -> true)
                     .build();
             processor.start();
             return processor::close;

@@ -3,15 +3,16 @@
 //
 // - Auto-configuration: KafkaTxnAutoConfiguration, DatabaseAutoConfiguration.
 // - Properties: KafkaTxnProperties, ProcessorProperties, FailureProperties, ClientProperties, GroupIds.
-// - Checks and messages at the start: SdkVersionCheck, SpringBootVersionCheck, PropertyWarnings, KafkaManagerWarning,
-//   IgnoredProperties, SharedInputs, SettingsFailureAnalyzer, BindingFailureAnalyzer, OutboxFailureAnalyzer.
+// - Checks and messages at the start: SdkVersionCheck, SpringBootVersionCheck, PropertyWarnings, KafkaManagerCheck,
+//   LateSendCheck, IgnoredProperties, SharedInputs, SettingsFailureAnalyzer, BindingFailureAnalyzer,
+//   OutboxFailureAnalyzer.
 // - Building and running processors: ProcessorDefinition, ProcessorCustomizer, ProcessorFactory, Processors,
 //   ManagedProcessor.
 // - Status, health, meters and hooks: ProcessorStatus, StatusTracker, ProcessorHealth, BrokerHealth, Instrumentation,
 //   HookBeans.
 // - The database transaction of a record: SpringTransaction, TransactionManagers, CheckedExceptionGuard,
 //   TimeoutRestorer.
-// - Its isolation level: RecordIsolation, IsolationInterceptor, IsolationLevels.
+// - The methods that join it: IsolationInterceptor, JoinedMethods, RecordIsolation, RecordTenant.
 // - The outbox: OutboxTemplate, OutboxLifecycle, DatabaseTransactionMark, HibernateBatch.
 // - The endpoint of the processors: ProcessorsEndpoint, ProcessorsEndpointProperties, ProcessorsWebExtension,
 //   PartitionView.
