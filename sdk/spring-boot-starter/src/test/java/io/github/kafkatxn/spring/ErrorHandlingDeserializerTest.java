@@ -1,4 +1,4 @@
-package io.github.kafkatxn.examples.manual;
+package io.github.kafkatxn.spring;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
