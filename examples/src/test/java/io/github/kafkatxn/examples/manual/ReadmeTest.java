@@ -43,7 +43,7 @@ class ReadmeTest {
                     + "|Bank|BookedIds|TransferRequests|FailoverGuideTest|BankOnMySqlContract"
                     + "|LocalKafka|OrderController|PaymentsApplication|SerdesContract|SerdesGuideTest|DatabaseTest"
                     + "|AgentApplication|SecurePayment|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|JobGuideTest|Payments|PaymentsCheckTest"
-                    + "|Invoices|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
+                    + "|ImportFile|Invoices|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
 
     private static final StringBuilder COMPILED = new StringBuilder();
 
@@ -115,6 +115,7 @@ class ReadmeTest {
                 "sdk/docs/processors.md",
                 "sdk/docs/loops.md",
                 "sdk/docs/pool.md",
+                "sdk/docs/import.md",
                 "sdk/docs/security.md",
                 "sdk-tests/README.md"
             })

@@ -3,6 +3,8 @@ package io.github.kafkatxn.contract.producer;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.failure;
 import static io.github.kafkatxn.contract.support.Calls.groupMetadata;
+import static io.github.kafkatxn.contract.support.Calls.retry;
+import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
 import static org.apache.kafka.common.acl.AclOperation.READ;
 import static org.apache.kafka.common.acl.AclOperation.WRITE;
@@ -19,11 +21,14 @@ import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.ErrorCategory;
+import io.github.kafkatxn.result.NoCheckpointException;
 import io.github.kafkatxn.result.TxnError;
+import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -148,6 +153,33 @@ abstract class ProducerAuthorizationContract extends ProducerFixture {
         acls.revoke(TOPIC, in.topic(), DESCRIBE);
         acls.grant(TOPIC, in.topic(), READ);
         assertOffsetsAreCommitted(producer, in, group);
+    }
+
+    @Test
+    void checkpointsNeedDescribeConfigsWriteAndReadOnTheirTopic() {
+        acls.grant(TRANSACTIONAL_ID, id, WRITE);
+        TopicPartition checkpoints = CheckpointContract.compactedTopic(probe());
+        List<AclOperation> needed = List.of(READ, WRITE, AclOperation.DESCRIBE_CONFIGS);
+        needed.forEach(operation -> acls.grant(TOPIC, checkpoints.topic(), operation));
+        TransactionalProducer<String, String> first = ready(settingsWithId());
+        eventually("all three ACLs")
+                .until(() -> error(first.lastCheckpoint(checkpoints)).cause() instanceof NoCheckpointException);
+        Transaction<String, String> transaction = beginWithRecord(first, out, "a");
+        transaction.checkpoint(null, "1");
+        transaction.commit().orElseThrow();
+        assertThat(first.lastCheckpoint(checkpoints).orElseThrow()).isEqualTo("1");
+
+        for (AclOperation lacking : needed) {
+            TopicPartition denied = CheckpointContract.compactedTopic(probe());
+            needed.stream()
+                    .filter(operation -> operation != lacking)
+                    .forEach(operation -> acls.grant(TOPIC, denied.topic(), operation));
+            TransactionalProducer<String, String> producer = ready(settingsWithId());
+            TxnError error = error(retry(() -> producer.lastCheckpoint(denied)));
+
+            assertMissingPermission(error);
+            assertThat(error.nextStep()).as("without " + lacking).contains("Read, Write and DescribeConfigs");
+        }
     }
 
     private TransactionalProducer<String, String> assertOffsetsAreRejected(TopicPartition in, String group) {

@@ -32,6 +32,9 @@ public abstract class ProducerContracts {
     public class Group extends StaleGroupMetadataContract {}
 
     @Nested
+    class Checkpoint extends CheckpointContract {}
+
+    @Nested
     class Records extends RecordContract {}
 
     @Nested

@@ -1,0 +1,70 @@
+package io.github.kafkatxn.examples;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+
+/** Runs {@link ImportFile} in processes of its own. */
+record ImportRuns(String servers, Path folder) {
+    /** Creates the topics, and runs the first start. */
+    void prepare(int replicas) throws Exception {
+        try (var admin = Admin.create(Map.of("bootstrap.servers", servers))) {
+            Optional<Short> factor = Optional.of((short) replicas);
+            admin.createTopics(List.of(
+                            new NewTopic("lines", Optional.of(3), factor),
+                            new NewTopic("import-checkpoints", Optional.of(1), factor)
+                                    .configs(Map.of("cleanup.policy", "compact"))))
+                    .all()
+                    .get();
+        }
+        assertThat(finish("--first-start", 0)).contains("Ready to import");
+    }
+
+    static List<String> lines(int count) {
+        return IntStream.rangeClosed(1, count).mapToObj(line -> "line " + line).toList();
+    }
+
+    /** {@return the path of the file} */
+    String write(List<String> lines) throws IOException {
+        return Files.write(folder.resolve("lines.txt"), lines).toString();
+    }
+
+    Process start(String argument) throws IOException {
+        return new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xmx64m",
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        ImportFile.class.getName(),
+                        servers,
+                        argument)
+                .redirectErrorStream(true)
+                .redirectOutput(folder.resolve("output").toFile())
+                .start();
+    }
+
+    /** {@return the output of a run that ends by itself with this status} */
+    String finish(String argument, int status) throws Exception {
+        Process process = start(argument);
+        try {
+            int actual = process.waitFor();
+            assertThat(actual).as(output()).isEqualTo(status);
+            return output();
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    String output() throws IOException {
+        return Files.readString(folder.resolve("output"));
+    }
+}
