@@ -29,6 +29,11 @@ class CsvTest {
     }
 
     @Test
+    void aWideSpaceIsText() {
+        assertThat(Csv.fields("1, \u3000a\u3000 ,\"b\u3000\"")).containsExactly("1", "\u3000a\u3000", "b\u3000");
+    }
+
+    @Test
     void aSecondRowIsRefused() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Csv.fields("a,b\nc,d"))

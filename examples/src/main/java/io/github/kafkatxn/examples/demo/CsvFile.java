@@ -1,23 +1,25 @@
 package io.github.kafkatxn.examples.demo;
 
 import io.github.kafkatxn.examples.Csv;
+import io.github.kafkatxn.examples.Csv.Row;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.commons.csv.CSVFormat;
-import org.apache.commons.csv.CSVRecord;
 
 /** Chooses the separator of a CSV file, checks its columns, and converts its rows to comma-separated ones. */
 final class CsvFile {
-    private final String text;
+    private static final Pattern EMPTY_ROW = Pattern.compile("[\\s,;|\"]*");
+
     private final CSVFormat format;
-    private final List<CSVRecord> withEmptyRows;
-    private final List<CSVRecord> rows;
+    private final List<Row> withEmptyRows;
+    private final List<Row> rows;
 
     /** The most frequent number of fields. */
     private final int width;
@@ -26,19 +28,20 @@ final class CsvFile {
     private final long splitRows;
 
     private CsvFile(String text, char separator) {
-        this.text = text;
         this.format = Csv.FORMAT.builder().setDelimiter(separator).get();
-        // A wrong separator can leave a quote open. With the empty lines, each row has its true position in the text.
+        // A wrong separator can leave a quote open. The empty lines count for the line numbers in messages.
         CSVFormat lenient =
                 format.builder().setLenientEof(true).setIgnoreEmptyLines(false).get();
         this.withEmptyRows = Csv.parse(text, lenient);
         this.rows = withEmptyRows.stream()
-                .filter(row -> !row.stream().allMatch(String::isBlank))
+                .filter(row -> !EMPTY_ROW.matcher(row.text()).matches())
                 .toList();
-        var usual =
-                rows.stream().collect(Collectors.groupingBy(CSVRecord::size, Collectors.counting())).entrySet().stream()
-                        .max(Map.Entry.<Integer, Long>comparingByValue().thenComparing(Map.Entry.comparingByKey()))
-                        .orElse(Map.entry(0, 0L));
+        var usual = rows.stream()
+                .collect(Collectors.groupingBy(row -> row.fields().size(), Collectors.counting()))
+                .entrySet()
+                .stream()
+                .max(Map.Entry.<Integer, Long>comparingByValue().thenComparing(Map.Entry.comparingByKey()))
+                .orElse(Map.entry(0, 0L));
         this.width = usual.getKey();
         this.splitRows = width > 1 ? usual.getValue() : 0;
     }
@@ -67,22 +70,30 @@ final class CsvFile {
     }
 
     private List<String> names() {
-        return rows.isEmpty() ? List.of() : rows.get(0).toList();
+        return rows.isEmpty() ? List.of() : rows.get(0).fields();
     }
 
-    /** An open quote would swallow the following rows. So a row of several lines may have no text after a quote. */
     private void checkQuotes() {
-        CSVFormat strict = format.builder().setTrailingData(false).get();
-        for (int i = 0; i < withEmptyRows.size(); i++) {
-            CSVRecord row = withEmptyRows.get(i);
-            int end = i + 1 < withEmptyRows.size() ? start(withEmptyRows.get(i + 1)) : text.length();
-            String source = text.substring(start(row), end);
-            try {
-                Csv.parse(source, source.lines().count() > 1 ? strict : format);
-            } catch (IllegalArgumentException e) {
+        for (Row row : rows) {
+            if (leavesQuoteOpen(row.text())) {
                 throw new IllegalArgumentException(
-                        line(row) + " leaves a quote open. Close it, and double each quote inside the field", e);
+                        line(row) + " leaves a quote open. Close it, and double each quote inside the field");
             }
+        }
+    }
+
+    /** An open quote would swallow the following rows. So a field of several lines may have no text after its quote. */
+    private boolean leavesQuoteOpen(String row) {
+        try {
+            return Csv.parse(row, format.builder().setTrim(false).get()).stream()
+                    .flatMap(untrimmed -> untrimmed.fields().stream())
+                    .filter(field -> field.contains("\n"))
+                    .map(field -> Pattern.quote('"' + field.stripTrailing().replace("\"", "\"\"")))
+                    .anyMatch(field -> !Pattern.compile(field + "\\p{javaWhitespace}*\"")
+                            .matcher(row)
+                            .find());
+        } catch (IllegalArgumentException openAtTheEnd) {
+            return true;
         }
     }
 
@@ -100,7 +111,8 @@ final class CsvFile {
         checkNames(columns);
         List<String> lines = rows.stream()
                 .skip(1)
-                .map(row -> row.size() == width ? row.toList().subList(0, used) : row.toList())
+                .map(Row::fields)
+                .map(fields -> fields.size() == width ? fields.subList(0, used) : fields)
                 // The transform does not split the rows of a single column.
                 .map(fields -> used == 1
                         ? String.join(format.getDelimiterString(), fields)
@@ -113,8 +125,9 @@ final class CsvFile {
     private int usedColumns() {
         return IntStream.range(0, width)
                         .filter(column -> rows.stream()
-                                .anyMatch(row ->
-                                        row.isSet(column) && !row.get(column).isEmpty()))
+                                .map(Row::fields)
+                                .anyMatch(fields -> column < fields.size()
+                                        && !fields.get(column).isEmpty()))
                         .max()
                         .orElse(0)
                 + 1;
@@ -134,11 +147,10 @@ final class CsvFile {
         }
     }
 
-    private String line(CSVRecord row) {
-        return "line " + (text.substring(0, start(row)).lines().count() + 1);
-    }
-
-    private static int start(CSVRecord row) {
-        return Math.toIntExact(row.getCharacterPosition());
+    private String line(Row row) {
+        long before = withEmptyRows.subList(0, withEmptyRows.indexOf(row)).stream()
+                .mapToLong(earlier -> earlier.text().lines().count())
+                .sum();
+        return "line " + (before + 1);
     }
 }

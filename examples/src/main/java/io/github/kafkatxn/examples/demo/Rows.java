@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -15,7 +16,6 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 
 /**
  * The input of the demo.
@@ -26,9 +26,6 @@ import java.util.regex.Pattern;
 public record Rows(List<String> columns, List<String> lines) {
     private static final String BUNDLED = "/io/github/kafkatxn/examples/wildlife-strikes.csv";
     private static final Charset WINDOWS_1252 = Charset.forName("windows-1252");
-
-    /** In Windows-1252, a zero shows a binary file, and such a pair of letters shows damaged UTF-8. */
-    private static final Pattern NO_TEXT = Pattern.compile("\\x00|Ã[\\xA0-\\xBF]");
 
     /** Copies the lists. */
     public Rows {
@@ -77,12 +74,18 @@ public record Rows(List<String> columns, List<String> lines) {
                 .decode(ByteBuffer.wrap(in.readAllBytes()))
                 .toString();
         // UTF-16 without a byte order mark has a zero in its first two bytes.
-        if (text.lastIndexOf('\0', 1) >= 0
-                || (in.getEncoding().equals(WINDOWS_1252)
-                        && NO_TEXT.matcher(text).find())) {
+        if (text.lastIndexOf('\0', 1) >= 0 || (in.getEncoding().equals(WINDOWS_1252) && isBinaryOrDamaged(bytes))) {
             throw new CharacterCodingException();
         }
         return text;
+    }
+
+    /** In Windows-1252, almost no letter above ASCII is valid UTF-8. If most are valid, the file is damaged UTF-8. */
+    private static boolean isBinaryOrDamaged(byte[] bytes) {
+        String utf8 = new String(bytes, StandardCharsets.UTF_8);
+        long invalid = utf8.chars().filter(c -> c == '\uFFFD').count();
+        return utf8.contains("\0")
+                || 2 * invalid <= utf8.chars().filter(c -> c > 127).count();
     }
 
     private static IllegalArgumentException unreadable(String name, Exception cause) {

@@ -9,6 +9,7 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -46,6 +47,7 @@ class RowsTest {
                 "name\tprice\nnail\t1,5\nscrew\t2\n",
                 "name|price\nnail|1,5\nscrew|2",
                 "\n,\nname,price\nnail,\"1,5\"\n,\nscrew,2\n",
+                ";;\nname,price\nnail,\"1,5\"\n;;\nscrew,2\n",
                 "name;price;\nnail;1,5;\nscrew;2;\n",
                 "\"name\"; \"price\"\n\"nail\"; \"1,5\"\n\"screw\"; \"2\"\n"
             })
@@ -137,6 +139,27 @@ class RowsTest {
         String content = "id#note#city\r\n1#\"one\r\n\r\n\"\"two\"\"\"#\"a\nb\"\r\n2#5\" nail#c\r\n";
         assertThat(read("in.csv", content.replace("#", separator)).lines())
                 .containsExactly("1,\"one\n\n\"\"two\"\"\",\"a\nb\"", "2,\"5\"\" nail\",c");
+    }
+
+    @Test
+    void oneCellMayHaveALineBreakAndAnotherTextAfterItsQuote() throws IOException {
+        assertThat(read("in.csv", "note,name\n\"one\ntwo\" ,\"Big\" Joe\n").lines())
+                .containsExactly("\"one\ntwo\",Big Joe");
+    }
+
+    @Test
+    void aCellKeepsItsWideSpaces() throws IOException {
+        assertThat(read("in.csv", "a;b\n1;\u3000x\n2;\"\u3000y\"\n").lines()).containsExactly("1,\u3000x", "2,\u3000y");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Привет", "Ärger", "Müller", "5 €"})
+    void utf8ThatIsCutInALetterIsRejected(String word) throws IOException {
+        byte[] whole = (word + " é").getBytes(StandardCharsets.UTF_8);
+        Path file = Files.write(folder.resolve("in.txt"), Arrays.copyOf(whole, whole.length - 1));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Rows.read(Optional.of(file)))
+                .withMessageContaining("it is not text in UTF-8 or Windows-1252");
     }
 
     @Test
