@@ -1,6 +1,5 @@
 package io.github.kafkatxn.producer.internal;
 
-import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
@@ -34,11 +33,6 @@ public final class ProducerAccess {
     /** The class of the producers calls this when it is initialised, and so before any producer exists. */
     public static void register(Accessor ofProducers) {
         accessor = ofProducers;
-    }
-
-    /** {@return the settings from which other clients with the producer's credentials are created} */
-    public static ClientSettings client(ProducerSettings settings) {
-        return SettingsAccess.client(settings);
     }
 
     /** The same as the other {@code create}, for serialized records. */
