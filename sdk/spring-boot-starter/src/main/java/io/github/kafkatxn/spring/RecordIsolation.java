@@ -4,8 +4,12 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.Isolation;
@@ -20,7 +24,11 @@ import org.springframework.transaction.annotation.Isolation;
  * refuses such a record, and the application must choose.
  */
 final class RecordIsolation {
+    private static final Logger LOG = LoggerFactory.getLogger(RecordIsolation.class);
     private static final int OF_POOL = TransactionDefinition.ISOLATION_DEFAULT;
+
+    /** The methods that have caused a repeat in this JVM. */
+    private static final Set<Use> REPEATED = ConcurrentHashMap.newKeySet();
 
     private record Use(String code, int level) {
         @Override
@@ -72,6 +80,14 @@ final class RecordIsolation {
         }
         if (level <= requested) {
             return Optional.of(tooWeak(use, "the transaction manager or the driver does not set that level"));
+        }
+        // The processor cannot see a circuit breaker around the method, so only this line explains why it opens.
+        if (REPEATED.add(use)) {
+            LOG.info(
+                    "In a JdbcTransform, {}, so its call throws an exception, and the processor repeats the record with"
+                            + " that level. A circuit breaker around the method counts each repeat as a failure. Move"
+                            + " it into the method",
+                    use);
         }
         needed = OptionalInt.of(level);
         return Optional.empty();
