@@ -58,6 +58,11 @@ final class ConsumerPositions {
         known.put(partition, offset);
     }
 
+    /** {@return whether the application has sought back to this position since the last poll} */
+    boolean isSeekBack(TopicPartition partition, Position position) {
+        return position.offset() < known.getOrDefault(partition, 0L);
+    }
+
     /** {@return the positions that may be behind records that no transaction has polled} */
     Map<TopicPartition, Long> ahead(Consumer<?, ?> consumer) {
         Map<TopicPartition, Long> ahead = new HashMap<>();

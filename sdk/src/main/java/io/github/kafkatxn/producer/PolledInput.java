@@ -2,20 +2,26 @@ package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.client.ConsumerState;
 import io.github.kafkatxn.internal.client.ConsumerState.Position;
+import io.github.kafkatxn.producer.UnreadableRecords.Unreadable;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.ClusterResourceListener;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.RecordDeserializationException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +33,8 @@ final class PolledInput {
     private final OffsetHistory history;
     private final @Nullable ConsumerState state;
     private final ConsumerPositions positions;
+    private final OffsetsBeforePolls before = new OffsetsBeforePolls();
+    private final UnreadableRecords unreadable = new UnreadableRecords();
 
     /** The ids of the topics when the consumer got its positions in them. */
     private final Map<String, Uuid> topicIds = new HashMap<>();
@@ -43,35 +51,21 @@ final class PolledInput {
     private @Nullable ConsumerGroupMetadata member;
 
     private boolean inDoubt;
-    private volatile @Nullable Unreadable unreadable;
 
-    /** A record for which the last poll has thrown. The application skips it with a seek. */
-    private static final class Unreadable {
-        final TopicPartition partition;
-        final long offset;
-        final ConsumerGroupMetadata member;
+    /** A poll of the open transaction has returned a record that an earlier one had returned too. */
+    private boolean repeated;
 
-        /** An output, such as a dead letter, has followed, and is not committed. */
-        volatile boolean hasOpenOutput;
-
-        Unreadable(TopicPartition partition, long offset, ConsumerGroupMetadata member) {
-            this.partition = partition;
-            this.offset = offset;
-            this.member = member;
-        }
-    }
-
-    /** The position of a consumer is behind records that are neither committed nor part of a transaction. */
-    static final class PassedRecordsException extends IllegalStateException {
-        static final String REMEDY = "Poll this consumer only with Transaction.poll, and replace its producer only with"
-                + " recreate(). To skip records on purpose, commit the new position with commitSync.";
+    /** The positions of a consumer do not fit its transactions. Only a change of the code helps. */
+    static final class MisplacedException extends IllegalStateException {
         private static final long serialVersionUID = 1;
 
         final String reason;
+        final String remedy;
 
-        PassedRecordsException(String reason) {
-            super(reason + " " + REMEDY);
+        MisplacedException(String reason, String remedy) {
+            super(reason + " Next: " + remedy);
             this.reason = reason;
+            this.remedy = remedy;
         }
     }
 
@@ -87,44 +81,93 @@ final class PolledInput {
      * next call tries again.
      */
     void resume(Consumer<?, ?> consumer) {
-        if (unreadable != null && unreadable.hasOpenOutput) {
-            firstOffsets.putIfAbsent(unreadable.partition, unreadable.offset);
-            unreadable = null;
+        Unreadable last = unreadable.last();
+        if (last != null) {
+            unreadable.transactionEnded(last, positions.position(consumer, last.partition()));
+            firstOffsets.merge(last.partition(), last.offset(), Math::min);
         }
         if (!firstOffsets.isEmpty() || !recreated.isEmpty()) {
-            Set<TopicPartition> partitions = new HashSet<>(consumer.assignment());
-            partitions.removeIf(each -> !firstOffsets.containsKey(each) && !recreated.contains(each.topic()));
-            Map<TopicPartition, OffsetAndMetadata> committed = committed(consumer, partitions, inDoubt);
-            ConsumerGroupMetadata now = consumer.groupMetadata();
-            committed.entrySet().removeIf(each -> isFromBeforeThePoll(each.getKey(), each.getValue(), now));
-            new SeekBack(consumer, history).seek(partitions, committed, firstOffsets, recreated);
-            positions.accept(consumer, partitions);
+            seekBack(consumer);
         }
         topicIds.keySet().removeAll(recreated);
-        forgetPolls();
+        unreadable.recreated(recreated);
+        // The offsets behind markers need no seek. They wait for the next commit, so that the lag reaches 0.
+        boolean keepsMarkers =
+                !nextOffsets.isEmpty() && consumer.groupMetadata().equals(member);
+        nextOffsets.entrySet().removeIf(each -> {
+            Position position = positions.position(consumer, each.getKey());
+            return !keepsMarkers
+                    || firstOffsets.containsKey(each.getKey())
+                    || recreated.contains(each.getKey().topic())
+                    || position == null
+                    || position.offset() != each.getValue().offset();
+        });
+        forgetRecords();
+    }
+
+    private void seekBack(Consumer<?, ?> consumer) {
+        Set<TopicPartition> partitions = new HashSet<>(consumer.assignment());
+        partitions.removeIf(each -> !firstOffsets.containsKey(each) && !recreated.contains(each.topic()));
+        Map<TopicPartition, OffsetAndMetadata> committed = committed(consumer, partitions, inDoubt);
+        ConsumerGroupMetadata now = consumer.groupMetadata();
+        Set<TopicPartition> unchanged = new HashSet<>(partitions);
+        unchanged.removeIf(each -> recreated.contains(each.topic()) || !before.had(now, each, committed.get(each)));
+        if (inDoubt && !unchanged.equals(partitions)) {
+            unchanged.clear(); // The transaction is committed, or another member has taken over.
+        }
+        if (inDoubt
+                && !unchanged.isEmpty()
+                && unchanged.stream().allMatch(p -> before.had(now, p, nextOffsets.get(p)))) {
+            throw new MisplacedException(
+                    "cannot tell whether the transaction in doubt was committed: it has replayed " + unchanged
+                            + " from the offsets " + firstOffsets + " up to those that the group had before.",
+                    "look for the outputs of these records, and restart the application.");
+        }
+        before.committed(committed);
+        committed.keySet().removeAll(unchanged);
+        new SeekBack(consumer, history).seek(partitions, committed, firstOffsets, recreated);
+        positions.accept(consumer, partitions);
     }
 
     /**
-     * {@return whether no commit or reset has followed the first poll} The records then come again from the first one,
-     * so a failure does not undo a seek that the application has made before that poll.
+     * Checks that the consumer still stands behind the records of the open transaction. Otherwise it would return them
+     * again after their commit, or the commit would skip records that the application has put back.
+     *
+     * @throws CommitFailedException after a rebalance. The coordinator accepts some of these offsets, for example those
+     *     of a static member that has joined again
+     * @throws MisplacedException after a seek of the application
      */
-    private boolean isFromBeforeThePoll(
-            TopicPartition partition, OffsetAndMetadata committed, ConsumerGroupMetadata now) {
-        Long first = firstOffsets.get(partition);
-        if (first == null || recreated.contains(partition.topic())) {
-            return false;
+    void checkNotMovedBack(Consumer<?, ?> consumer) {
+        if (member == null) {
+            return;
         }
-        return (SeekBack.isMember(now) && now.equals(member) && committed.offset() <= first)
-                || history.lastCommit(now, partition)
-                        .filter(own -> own.offset() == committed.offset())
-                        .isPresent();
+        boolean rebalanced =
+                repeated || !member.memberId().equals(consumer.groupMetadata().memberId());
+        for (Map.Entry<TopicPartition, OffsetAndMetadata> next : nextOffsets.entrySet()) {
+            Position position = positions.position(consumer, next.getKey());
+            boolean behind =
+                    position == null || position.offset() < next.getValue().offset();
+            if (behind && !rebalanced && position != null && positions.isSeekBack(next.getKey(), position)) {
+                throw new MisplacedException(
+                        "the code has sought back to the offset " + position.offset() + " of " + next.getKey()
+                                + ", but the commit would add "
+                                + next.getValue().offset() + ".",
+                        "seek only between two transactions. To put records back, abort the transaction; to take"
+                                + " fewer, lower max.poll.records.");
+            }
+            rebalanced |= behind;
+        }
+        if (rebalanced) {
+            throw new CommitFailedException("the consumer has lost its partitions or their positions since the first"
+                    + " poll of the transaction, for example in a rebalance");
+        }
     }
 
     /**
      * Checks that the consumer has passed no record since the last poll of a transaction.
      *
      * @param maySeek whether to seek back if the application has polled by itself for a transaction that has failed
-     * @throws PassedRecordsException if a commit would skip records
+     * @throws MisplacedException if a commit would skip records
      */
     void checkPositions(Consumer<?, ?> consumer, boolean maySeek) {
         addSkipOfUnreadable(consumer);
@@ -152,9 +195,12 @@ final class PolledInput {
         ahead.forEach((partition, position) -> {
             long start = starts.getOrDefault(partition, 0L);
             if (position > start && !failed.contains(partition)) {
-                throw new PassedRecordsException("the consumer has reached the offset " + position + " of " + partition
-                        + " outside of a transaction of this producer, and its group would continue at " + start
-                        + ". A commit would skip the records in between.");
+                throw new MisplacedException(
+                        "the consumer has reached the offset " + position + " of " + partition
+                                + " outside of a transaction of this producer, and its group would continue at " + start
+                                + ". A commit would skip the records in between.",
+                        "poll this consumer only with Transaction.poll, and replace its producer only with recreate(). To"
+                                + " skip records on purpose, commit the new position with commitSync.");
             }
         });
         new SeekBack(consumer, history).seek(failed, committed, starts, Set.of());
@@ -163,15 +209,18 @@ final class PolledInput {
 
     /** The offset behind a skipped record belongs into the transaction of its dead letter. */
     private void addSkipOfUnreadable(Consumer<?, ?> consumer) {
-        Unreadable record = unreadable;
-        Position position = record == null ? null : positions.position(consumer, record.partition);
-        if (record != null && position != null && position.offset() == record.offset + 1) {
-            firstOffsets.putIfAbsent(record.partition, record.offset);
-            nextOffsets.put(record.partition, new OffsetAndMetadata(position.offset()));
-            positions.accept(record.partition, position.offset());
-            member = member == null ? record.member : member;
-            unreadable = null;
+        Unreadable last = unreadable.last();
+        Position position = last == null ? null : positions.position(consumer, last.partition());
+        if (last != null && position != null && last.isSkippedBy(position)) {
+            addSkip(last, position.offset());
+            unreadable.forgetLast();
         }
+    }
+
+    private void addSkip(Unreadable record, long next) {
+        firstOffsets.merge(record.partition(), record.offset(), Math::min);
+        nextOffsets.put(record.partition(), new OffsetAndMetadata(next));
+        positions.accept(record.partition(), next);
     }
 
     private Map<TopicPartition, OffsetAndMetadata> committed(
@@ -181,35 +230,82 @@ final class PolledInput {
         return seekBack.committed(partitions, afterDoubt);
     }
 
-    /** Polls, and notes the records as not committed. */
-    <K, V> PolledRecords<K, V> poll(Consumer<K, V> consumer, Duration timeout) {
-        ConsumerRecords<K, V> records = consumer.poll(timeout);
-        unreadable = null;
+    /**
+     * Polls, and notes the records as not committed.
+     *
+     * @param isOpen false if the transaction has ended meanwhile, for example in a rebalance listener
+     * @return null if the application must not receive the result
+     */
+    <K, V> @Nullable PolledRecords<K, V> poll(Consumer<K, V> consumer, Duration timeout, BooleanSupplier isOpen) {
+        ConsumerRecords<K, V> records;
+        try {
+            records = consumer.poll(timeout);
+        } catch (RecordDeserializationException e) {
+            if (isOpen.getAsBoolean() && !skipsAgain(consumer, new Unreadable(e.topicPartition(), e.offset()))) {
+                throw e;
+            }
+            return null;
+        }
+        unreadable.forgetLast();
+        boolean open = isOpen.getAsBoolean();
         // Even without records, a poll can pass markers and aborted records.
         Map<TopicPartition, OffsetAndMetadata> next = new HashMap<>(records.nextOffsets());
         for (TopicPartition partition : records.partitions()) {
             List<ConsumerRecord<K, V>> polled = records.records(partition);
-            if (!polled.isEmpty()) {
-                firstOffsets.merge(partition, polled.get(0).offset(), Math::min);
+            if (polled.isEmpty()) {
+                continue;
+            }
+            if (open) {
+                noteFirst(partition, polled.get(0).offset());
                 // An interceptor can return records without their next offsets.
                 next.computeIfAbsent(
                         partition,
                         each -> new OffsetAndMetadata(
                                 polled.get(polled.size() - 1).offset() + 1));
+            } else {
+                consumer.seek(partition, polled.get(0).offset()); // The next transaction receives them.
             }
         }
-        nextOffsets.putAll(next);
-        if (member == null && !next.isEmpty()) {
-            member = consumer.groupMetadata();
+        if (open && !next.isEmpty()) {
+            nextOffsets.putAll(next);
+            noteMember(consumer, records.partitions());
         }
         notePositions(consumer);
-        return PolledRecords.of(records, next);
+        return open ? PolledRecords.of(records, next) : null;
     }
 
-    /** The last poll has thrown for this record. */
-    void noteUnreadable(Consumer<?, ?> consumer, TopicPartition partition, long offset) {
-        unreadable = new Unreadable(partition, offset, consumer.groupMetadata());
+    private void noteFirst(TopicPartition partition, long offset) {
+        OffsetAndMetadata earlier = nextOffsets.get(partition);
+        repeated |= earlier != null && offset < earlier.offset();
+        firstOffsets.merge(partition, offset, Math::min);
+    }
+
+    private void noteMember(Consumer<?, ?> consumer, Set<TopicPartition> withRecords) {
+        if (member == null) {
+            member = consumer.groupMetadata();
+        }
+        before.learn(consumer, member, withRecords);
+    }
+
+    /** {@return whether the application has skipped this record before} Otherwise it must receive the exception. */
+    private boolean skipsAgain(Consumer<?, ?> consumer, Unreadable record) {
+        OptionalLong next = unreadable.skipOf(record);
+        if (next.isPresent()) {
+            consumer.seek(record.partition(), next.getAsLong());
+            addSkip(record, next.getAsLong());
+        } else {
+            unreadable.thrown(record);
+        }
+        noteMember(consumer, Set.of(record.partition()));
         notePositions(consumer);
+        return next.isPresent();
+    }
+
+    /** Reports the cluster of the consumer, unless it hides that. */
+    void reportCluster(ClusterResourceListener listener) {
+        if (state != null) {
+            listener.onUpdate(state.cluster());
+        }
     }
 
     /** An idle topic needs its id too, because the position in it is wrong once it is recreated. */
@@ -229,16 +325,9 @@ final class PolledInput {
         now.forEach(partition -> topicIds.computeIfAbsent(partition.topic(), state::topicId));
     }
 
-    /** The transaction that has polled sends a record. Any thread may call this. */
-    void outputFollows() {
-        Unreadable record = unreadable;
-        if (record != null) {
-            record.hasOpenOutput = true;
-        }
-    }
-
-    boolean hasRecords() {
-        return !firstOffsets.isEmpty();
+    /** The transaction that has polled sends a record, or fails. Any thread may call this. */
+    void transactionWasUsed() {
+        unreadable.transactionWasUsed();
     }
 
     /** {@return the offsets that the commit must add} */
@@ -246,7 +335,7 @@ final class PolledInput {
         return nextOffsets;
     }
 
-    /** {@return the metadata for {@link #nextOffsets}; null if there are none} */
+    /** {@return the metadata for {@link #nextOffsets}; null before the first of them} */
     @Nullable
     ConsumerGroupMetadata member() {
         return member;
@@ -266,17 +355,19 @@ final class PolledInput {
     }
 
     void noteCommitted() {
-        if (unreadable != null) {
-            unreadable.hasOpenOutput = false;
-        }
-        forgetPolls();
+        unreadable.committed(nextOffsets);
+        before.committed(nextOffsets);
+        nextOffsets.clear();
+        forgetRecords();
     }
 
-    private void forgetPolls() {
+    private void forgetRecords() {
         firstOffsets.clear();
-        nextOffsets.clear();
         recreated.clear();
-        member = null;
+        if (nextOffsets.isEmpty()) {
+            member = null;
+        }
+        repeated = false;
         inDoubt = false;
     }
 }

@@ -1,7 +1,8 @@
 package io.github.kafkatxn.producer;
 
 import io.github.kafkatxn.internal.time.Deadline;
-import io.github.kafkatxn.producer.PolledInput.PassedRecordsException;
+import io.github.kafkatxn.producer.PolledInput.MisplacedException;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
@@ -10,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -17,7 +19,6 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
-import org.apache.kafka.common.errors.RecordDeserializationException;
 import org.apache.kafka.common.errors.WakeupException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,19 +39,7 @@ final class TransactionPolls {
 
     private final List<PolledRecords<?, ?>> results = new ArrayList<>();
 
-    private static final class Source {
-        final Consumer<?, ?> consumer;
-        final PolledInput input;
-
-        /** Until then, an unreadable record waits for the next transaction. */
-        @Nullable
-        Deadline heldUntil;
-
-        Source(Consumer<?, ?> consumer, PolledInput input) {
-            this.consumer = consumer;
-            this.input = input;
-        }
-    }
+    private record Source(Consumer<?, ?> consumer, PolledInput input) {}
 
     TransactionPolls(ProducerCore<?, ?> core, Transaction<?, ?> transaction, TransactionInputs<?, ?> inputs) {
         this.core = core;
@@ -60,12 +49,8 @@ final class TransactionPolls {
 
     <K, V> ConsumerRecords<K, V> poll(Consumer<K, V> consumer, Duration timeout) {
         PolledInput input = core.advice.consumers.of(consumer, transaction.transactionalId());
-        Source source;
         try {
-            source = source(consumer, input);
-            if (source.heldUntil != null && !source.heldUntil.hasPassed()) {
-                return nothingAfterPause(timeout);
-            }
+            addSource(consumer, input);
             input.checkPositions(consumer, true);
         } catch (RuntimeException e) {
             if (!SeekBack.isTemporary(e)) {
@@ -80,39 +65,26 @@ final class TransactionPolls {
             }
             return nothingAfterPause(timeout);
         }
-        try {
-            PolledRecords<K, V> records = input.poll(consumer, timeout);
-            if (!transaction.isOpen()) {
-                // A rebalance listener or another thread has ended the transaction. The next one receives the records.
-                return ConsumerRecords.empty();
-            }
-            if (!records.isEmpty()) {
-                results.add(records);
-            }
-            return records;
-        } catch (RecordDeserializationException e) {
-            // If the exception ended a transaction with records, they would come again, and so would the exception.
-            // A program that polls until it has enough records would wait forever, so it gets the exception later.
-            if (input.hasRecords() && source.heldUntil == null) {
-                source.heldUntil =
-                        Deadline.in(core.settings.transactionTimeout().dividedBy(2));
-                return ConsumerRecords.empty();
-            }
-            input.noteUnreadable(consumer, e.topicPartition(), e.offset());
-            throw e;
+        failIfThrows(() -> input.checkNotMovedBack(consumer));
+        PolledRecords<K, V> records = input.poll(consumer, timeout, transaction::isOpen);
+        input.reportCluster(core.settings.client.homeCluster());
+        if (records == null) {
+            return ConsumerRecords.empty();
         }
+        if (!records.isEmpty()) {
+            results.add(records);
+        }
+        return records;
     }
 
-    private Source source(Consumer<?, ?> consumer, PolledInput input) {
+    private void addSource(Consumer<?, ?> consumer, PolledInput input) {
         for (Source source : sources) {
             if (source.input.equals(input)) {
-                return source;
+                return;
             }
         }
         input.resume(consumer);
-        Source source = new Source(consumer, input);
-        sources.add(source);
-        return source;
+        sources.add(new Source(consumer, input));
     }
 
     private static <K, V> ConsumerRecords<K, V> nothingAfterPause(Duration timeout) {
@@ -123,10 +95,10 @@ final class TransactionPolls {
         return ConsumerRecords.empty();
     }
 
-    /** Any thread may call this. */
-    void outputFollows() {
+    /** The transaction sends a record, or fails. Any thread may call this. */
+    void transactionWasUsed() {
         for (int i = 0; i < sources.size(); i++) {
-            sources.get(i).input.outputFollows();
+            sources.get(i).input.transactionWasUsed();
         }
     }
 
@@ -139,26 +111,39 @@ final class TransactionPolls {
             records.leftOut().ifPresent(this::refuseForRecord);
         }
         for (Source source : sources) {
-            if (transaction.failure().isEmpty()) {
+            failIfThrows(() -> {
+                source.input.checkNotMovedBack(source.consumer);
                 checkPositions(source);
-            }
+            });
             ConsumerGroupMetadata member = source.input.member();
-            if (member != null && transaction.failure().isEmpty()) {
+            if (member != null
+                    && !source.input.nextOffsets().isEmpty()
+                    && transaction.failure().isEmpty()) {
                 inputs.polledOffsets(withOwnOffsets(source.input), member, source.input.topicIds());
             }
             transaction.failure().map(SeekBack::recreatedTopics).ifPresent(source.input::noteRecreated);
         }
     }
 
-    private void checkPositions(Source source) {
+    private static void checkPositions(Source source) {
         try {
             source.input.checkPositions(source.consumer, false);
-        } catch (PassedRecordsException e) {
-            refuse(e.reason, "change the code. " + PassedRecordsException.REMEDY);
-        } catch (RuntimeException e) {
-            if (e instanceof WakeupException) {
-                source.consumer.wakeup(); // It belongs to the next poll.
+        } catch (WakeupException e) {
+            source.consumer.wakeup(); // It belongs to the next poll.
+            throw e;
+        }
+    }
+
+    private void failIfThrows(Runnable check) {
+        try {
+            if (transaction.failure().isEmpty()) {
+                check.run();
             }
+        } catch (MisplacedException e) {
+            refuse(e.reason, e.remedy);
+        } catch (CommitFailedException e) {
+            transaction.failWith(core.failure(Operation.SEND_OFFSETS, e, Condition.USABLE));
+        } catch (RuntimeException e) {
             transaction.fail(e);
         }
     }

@@ -15,6 +15,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.internals.AutoOffsetResetStrategy;
 import org.apache.kafka.clients.consumer.internals.SubscriptionState;
 import org.apache.kafka.clients.consumer.internals.SubscriptionState.FetchPosition;
+import org.apache.kafka.common.ClusterResource;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -62,13 +63,15 @@ public final class ConsumerState {
         if (read(delegate, "isolationLevel") != IsolationLevel.READ_COMMITTED) {
             neededSettings.add("isolation.level=read_committed, or it also returns aborted records");
         }
-        if (read(state, "defaultResetStrategy").equals(AutoOffsetResetStrategy.LATEST)) {
+        Object reset = read(state, "defaultResetStrategy");
+        if (!reset.equals(AutoOffsetResetStrategy.EARLIEST) && !reset.equals(AutoOffsetResetStrategy.NONE)) {
             neededSettings.add("auto.offset.reset=earliest, or it skips records of each partition that has no committed"
                     + " offset yet. To start at the end, reset the offsets of the group once, before its first start");
         }
         // If a later client lacks one of these methods, fail here instead of in a poll.
         position(new TopicPartition("", 0));
         topicId("");
+        cluster();
     }
 
     /** {@return the properties that the consumer needs for exactly-once and does not have, each with its reason} */
@@ -88,6 +91,11 @@ public final class ConsumerState {
         } catch (IllegalAccessException e) {
             throw new IllegalStateException("the field was made accessible", e);
         }
+    }
+
+    /** {@return the cluster of the consumer} Its id is null until a broker has answered. */
+    public ClusterResource cluster() {
+        return Objects.requireNonNull(metadata.get()).fetch().clusterResource();
     }
 
     /** {@return the id by which the consumer fetches a topic; null if it knows none} */

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.producer.Transaction;
@@ -27,6 +28,7 @@ import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.MockConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -45,6 +47,41 @@ class PollGuardsTest extends PollFixture {
                 .withMessageContainingAll(
                         "enable.auto.commit=false", "isolation.level=read_committed", "auto.offset.reset=earliest");
         assertThat(kafka.requests().on(ApiKey.FETCH).list()).isEmpty();
+    }
+
+    @Test
+    void aResetByDurationIsRefusedToo() {
+        payer.properties.put("auto.offset.reset", "by_duration:PT1H");
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(payer.start("assign")::step)
+                .withMessageContaining("auto.offset.reset=earliest");
+    }
+
+    @Test
+    void aConsumerInAnotherClusterStops() {
+        try (var other = ReferenceCluster.start()) {
+            other.createTopics("orders:1");
+            other.produce("orders", "key", "a");
+            payer.properties.put("bootstrap.servers", other.bootstrapServers());
+            payer.start("assign");
+
+            assertThatThrownBy(() -> payer.repeatUntil(payer::step, () -> !payer.errors.isEmpty()))
+                    .hasMessageContaining("check bootstrap.servers");
+            assertThat(payer.payments()).isEmpty();
+        }
+    }
+
+    @Test
+    void aSeekBackWithinTheTransactionStopsItsCommit() {
+        payer.start("assign").order("a");
+        try (var transaction = payer.begin()) {
+            payer.awaitRecords(transaction).forEach(order -> payer.consumer.seek(ORDERS, order.offset()));
+
+            assertStops(transaction, "offset 0 of orders-0", "seek only between two transactions");
+        }
+
+        payer.assertPays("a");
     }
 
     @Test
@@ -189,10 +226,14 @@ class PollGuardsTest extends PollFixture {
         payer.assertPays("a");
     }
 
-    @Test
-    void theOffsetsBehindAbortedRecordsAreCommitted() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theOffsetsBehindAbortedRecordsAreCommitted(boolean failsOnce) {
         payer.start("assign").orderAndPay("a");
         kafka.produceAborted("orders", null, new byte[1], Map.of());
+        if (failsOnce) {
+            kafka.faults().on(ApiKey.TXN_OFFSET_COMMIT).answerWith(Errors.TRANSACTION_ABORTABLE);
+        }
 
         payer.repeatUntil(
                 payer::step,

@@ -6,8 +6,10 @@ import static io.github.kafkatxn.contract.producer.poll.Payer.POLL;
 import static io.github.kafkatxn.contract.producer.poll.Payer.UNREADABLE;
 import static io.github.kafkatxn.contract.producer.poll.Payer.pay;
 import static io.github.kafkatxn.contract.support.Calls.error;
+import static io.github.kafkatxn.contract.support.Calls.retry;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
@@ -17,6 +19,7 @@ import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -24,6 +27,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -114,6 +118,63 @@ class PollRecoveryTest extends PollFixture {
     }
 
     @Test
+    void aFailureOfTheFirstTransactionKeepsTheSeekOfAReplay() {
+        payer.start("assign").order("a", "b", "c");
+        payer.consumer.commitSync(Map.of(ORDERS, new OffsetAndMetadata(3)));
+        payer.consumer.seek(ORDERS, 1);
+        payer.strike(Mishap.ABORT);
+
+        payer.assertPays("b", "c");
+    }
+
+    @Test
+    void aDoubtAboutAReplayUpToTheCommittedOffsetStops() {
+        payer.start("assign").orderAndPay("a");
+        payer.consumer.seek(ORDERS, 0);
+        payer.strike(Mishap.DOUBT_COMMITTED);
+        payer.repeatUntil(payer::step, () -> !payer.errors.isEmpty());
+
+        assertThatIllegalStateException().isThrownBy(payer::step).withMessageContainingAll("cannot tell", "orders-0");
+        assertThat(payer.payments()).containsExactly("a", "a");
+    }
+
+    @Test
+    void recordsThatAnotherTransactionOfTheProducerHasCommittedDoNotComeAgain() {
+        payer.start("assign").orderAndPay("a");
+        payer.order("b");
+        ConsumerRecords<String, String> records;
+        try (var transaction = payer.begin()) {
+            records = payer.awaitRecords(transaction);
+        }
+        try (var transaction = payer.begin()) {
+            pay(transaction, records);
+            transaction.sendOffsetsToTransaction(records.nextOffsets(), payer.consumer.groupMetadata());
+            transaction.commit().orElseThrow();
+        }
+
+        payer.assertPays("a", "b");
+    }
+
+    /** A static member that joins again keeps its epoch, so only its positions show the rebalance. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aConsumerThatLosesItsPositionBetweenTwoPollsFailsTheTransaction(boolean pollsAgain) {
+        payer.start("assign").order("a");
+        try (var transaction = payer.begin()) {
+            pay(transaction, payer.awaitRecords(transaction));
+            payer.consumer.assign(List.of(new TopicPartition("payments", 0)));
+            payer.consumer.assign(List.of(ORDERS));
+            if (pollsAgain) {
+                pay(transaction, payer.awaitRecords(transaction));
+            }
+
+            assertThat(error(transaction.commit()).action()).isEqualTo(Action.ABORT_AND_REPLAY);
+        }
+
+        payer.assertPays("a");
+    }
+
+    @Test
     void aFailureObeysACommitThatHasFollowedItsPoll() {
         payer.start("assign").orderAndPay("a");
         payer.order("unwanted", "b");
@@ -148,23 +209,34 @@ class PollRecoveryTest extends PollFixture {
         payer.assertPays("a", "b");
     }
 
-    @Test
-    void recordsThatFollowACommitInTheRebalanceListenerGoToTheNextTransaction() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void recordsThatFollowACommitInTheRebalanceListenerGoToTheNextTransaction(boolean answered) {
         var open = new AtomicReference<Transaction<String, String>>();
+        payer.settings.callTimeout(Duration.ofSeconds(answered ? 30 : 2));
         payer.start("classic").order("a");
+        FaultRule held = kafka.faults().on(ApiKey.END_TXN).holdAnswer();
         payer.consumer.subscribe(List.of("orders"), new ConsumerRebalanceListener() {
             @Override
             public void onPartitionsRevoked(Collection<TopicPartition> partitions) {}
 
             @Override
             public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-                open.get().commit().orElseThrow();
+                if (answered) {
+                    held.remove();
+                }
+                assertThat(open.get().commit().isSuccess()).isEqualTo(answered);
             }
         });
         open.set(payer.begin());
+        open.get().send(new ProducerRecord<>("payments", "before"));
 
         assertThat(open.get().poll(payer.consumer, POLL.multipliedBy(1_200))).isEmpty();
-        payer.assertPays("a");
+        if (!answered) {
+            held.release();
+            retry(open.get()::commit).orElseThrow();
+        }
+        payer.assertPays("before", "a");
     }
 
     /** The producer has never sent offsets for the topic, so only the consumer knows its old id. */
@@ -198,9 +270,9 @@ class PollRecoveryTest extends PollFixture {
         payer.assertPays("a", "b");
     }
 
-    /** The exception ends the transaction. If that had the record "a", it would come again forever. */
+    /** The exception ends the transaction, so "a" comes again. The exception must not come again too. */
     @Test
-    void aProgramThatPollsTwiceAndCatchesOutsideMeetsAnUnreadableRecordOnce() {
+    void aProgramThatGathersRecordsAndCatchesOutsideMeetsAnUnreadableRecordOnce() {
         payer.start("assign").order("a", UNREADABLE, "b");
         List<Long> skipped = new ArrayList<>();
 
@@ -208,7 +280,7 @@ class PollRecoveryTest extends PollFixture {
                 () -> {
                     try (var transaction = payer.begin()) {
                         pay(transaction, payer.awaitRecords(transaction));
-                        pay(transaction, transaction.poll(payer.consumer, POLL));
+                        pay(transaction, payer.awaitRecords(transaction));
                         transaction.commit().orElseThrow();
                     } catch (RecordDeserializationException e) {
                         skipped.add(e.offset());
@@ -222,7 +294,7 @@ class PollRecoveryTest extends PollFixture {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"commit", "fault", "close"})
+    @ValueSource(strings = {"commit", "fault", "close", "fail"})
     void theLetterOfAnUnreadableRecordIsCommittedOnceWithItsOffset(String firstEnd) {
         payer.start("assign").order(UNREADABLE);
         List<String> ends = new ArrayList<>(List.of(firstEnd));
@@ -237,7 +309,11 @@ class PollRecoveryTest extends PollFixture {
                             if (end.equals("fault")) {
                                 payer.strike(Mishap.DOUBT_NOT_COMMITTED);
                             }
-                            transaction.send(new ProducerRecord<>("payments", "letter"));
+                            if (end.equals("fail")) {
+                                transaction.fail(new Exception("cannot write the letter"));
+                            } else {
+                                transaction.send(new ProducerRecord<>("payments", "letter"));
+                            }
                             payer.consumer.seek(e.topicPartition(), e.offset() + 1);
                             if (end.equals("close")) {
                                 return;
