@@ -68,7 +68,7 @@ public final class ImportFile {
                 importRest(new Lines(reader));
                 return;
             } catch (TxnException e) {
-                System.out.println(e.error().action() + ": " + e.error().description());
+                System.out.println(e.error().action() + ": " + e.error().message());
                 switch (e.error().action()) {
                     case ABORT_AND_REPLAY, ABORT_AND_RESET_POSITIONS -> {} // importRest() has aborted.
                     case RECREATE ->

@@ -29,7 +29,8 @@ final class UnreadFailures {
         ofCommit = error;
     }
 
-    void abortCalled() {
+    /** The application has aborted, or has learnt which record was refused. So it knows of the failure. */
+    void commitFailureNoticed() {
         ofCommit = null;
     }
 

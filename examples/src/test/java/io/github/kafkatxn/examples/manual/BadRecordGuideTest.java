@@ -10,17 +10,22 @@ import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.TxnException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RecordDeserializationException;
+import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -44,7 +49,7 @@ class BadRecordGuideTest {
     private void pay() {
         try (var transaction = producer.beginTransaction().orElseThrow()) {
             var sources = new ArrayList<String>(); // one entry for each send
-            for (var order : transaction.poll(consumer, Duration.ofSeconds(1))) {
+            for (var order : pollOrSkip(transaction, sources)) {
                 String source = order.topic() + "-" + order.partition() + "@" + order.offset();
                 sources.add(source);
                 switch (refusals.getOrDefault(source, 0)) {
@@ -56,11 +61,22 @@ class BadRecordGuideTest {
             var result = repeat(transaction::commit, () -> running);
             var refused = transaction.refusedRecord();
             if (refused.isPresent() && refusals.merge(sources.get(refused.getAsInt()), 1, Integer::sum) <= 2) {
-                System.out.println("Refused: " + result.error().orElseThrow().description());
                 return; // The next poll returns the same orders.
             }
             result.orElseThrow();
             sources.forEach(refusals::remove);
+        }
+    }
+
+    private ConsumerRecords<String, String> pollOrSkip(Transaction<String, String> transaction, List<String> sources) {
+        try {
+            return transaction.poll(consumer, Duration.ofSeconds(1));
+        } catch (RecordDeserializationException e) {
+            String source = e.topicPartition() + "@" + e.offset();
+            sources.add(source);
+            transaction.send(new ProducerRecord<>("orders-dead", source, "see the input"));
+            consumer.seek(e.topicPartition(), e.offset() + 1); // The commit adds this offset.
+            return ConsumerRecords.empty();
         }
     }
 
@@ -78,7 +94,12 @@ class BadRecordGuideTest {
         repeat(producer::init, () -> running).orElseThrow();
         properties.putAll(Map.of("group.id", "payment-service", "enable.auto.commit", false));
         properties.putAll(Map.of("isolation.level", "read_committed", "auto.offset.reset", "earliest"));
-        consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
+        consumer = new KafkaConsumer<>(properties, new StringDeserializer(), (topic, data) -> {
+            if (data.length == 0) {
+                throw new SerializationException("no order");
+            }
+            return new String(data, StandardCharsets.UTF_8);
+        });
         consumer.assign(List.of(new TopicPartition("orders", 0)));
     }
 
@@ -107,6 +128,16 @@ class BadRecordGuideTest {
                 .map(letter -> letter.key() + ": " + letter.value())
                 .containsExactly("orders-0@30: 30", "orders-0@60: see the input");
         assertThat(refusals).isEmpty();
+    }
+
+    @Test
+    void anUnreadableOrderGetsOneLetter() {
+        List.of("a", "", "b").forEach(order -> kafka.produce("orders", "key", order));
+
+        payUntil(2);
+
+        assertThat(kafka.records("payments")).map(TopicRecord::value).containsExactly("paid a", "paid b");
+        assertThat(kafka.records("orders-dead")).map(TopicRecord::key).containsExactly("orders-0@1");
     }
 
     @Test

@@ -430,7 +430,7 @@ public abstract class ShareProcessorContract extends ShareFixture {
         StopReason reason = awaitStop(start(builder));
 
         assertThat(reason.kind()).isEqualTo(StopReason.Kind.CONFIGURATION);
-        assertThat(reason.message()).contains("Kafka's default", "configureGroup()");
+        assertThat(reason.message()).contains("Kafka's default", "configureGroup(timeout)");
 
         configure(topics, Map.of("share.auto.offset.reset", "latest", "share.isolation.level", "read_uncommitted"));
         ShareProcessor onPurpose = start(builder);

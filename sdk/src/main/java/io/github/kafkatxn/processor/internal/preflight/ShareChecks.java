@@ -47,7 +47,7 @@ public final class ShareChecks {
                             run.findings.addError("The cluster cannot include share acknowledgements in a transaction"
                                     + " (KIP-1289), because it does not have " + missing
                                     + ". For exactly-once with a ledger, call ledgerTopicPrefix(prefix) (Spring Boot:"
-                                    + " ledger-topic-prefix). If duplicate outputs are acceptable, call atLeastOnce() (Spring Boot:"
+                                    + " ledger-topic-prefix), and createTopics() before the start (create-topics=true). If duplicate outputs are acceptable, call atLeastOnce() (Spring Boot:"
                                     + " at-least-once=true)"));
         }
     }

@@ -29,7 +29,7 @@ public record ShareGroupConfig(GroupConfig reported) {
     private static final int SAFE_DELIVERY_LIMIT = 10;
 
     private static final String CONFIGURE =
-            "call configureGroup() before the start (Spring Boot: configure-group=true)";
+            "call configureGroup(timeout) of the processor before the start (Spring Boot: configure-group=true)";
     private static final Edits EDITS =
             new Edits(CONFIGURE, "call acceptGroupDefaults() (Spring Boot: accept-group-defaults=true)");
 
