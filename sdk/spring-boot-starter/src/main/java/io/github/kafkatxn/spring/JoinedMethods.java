@@ -9,6 +9,7 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Keeps a method from running in a {@link SpringTransaction} that has another tenant or isolation level than the method
@@ -24,6 +25,13 @@ final class JoinedMethods {
     private final Predicate<TransactionStatus> hasConnection;
     private @Nullable TransformConfigException refusal;
     private boolean inMethod;
+    private boolean hasRunMethod;
+
+    /** The number of callbacks that were registered inside of methods. */
+    private int callbacksOfMethods;
+
+    /** Only listeners and callbacks of the methods follow. Without a processor, they would have their level. */
+    private boolean completesMethods;
 
     /** @param hasConnection whether the transaction of a method has the connection of the record */
     JoinedMethods(RecordIsolation isolation, RecordTenant tenant, Predicate<TransactionStatus> hasConnection) {
@@ -58,21 +66,44 @@ final class JoinedMethods {
         Method method = call.getMethod();
         String name = method.getDeclaringClass().getName() + "." + method.getName();
         refuse(tenant.refusalOf(name, declared.isReadOnly()));
-        refuse(isolation.admit(name, declared.getIsolationLevel()));
+        admit(name, declared.getIsolationLevel());
         requireAllHaveRun();
+        int earlierCallbacks = callbacks();
         inMethod = true;
+        hasRunMethod = true;
         try {
             return call.proceed();
         } finally {
             inMethod = false;
+            callbacksOfMethods += callbacks() - earlierCallbacks;
         }
+    }
+
+    /** The transform has returned. The flush of JPA and the callbacks follow. */
+    void endTransform() {
+        completesMethods = hasRunMethod && callbacks() == callbacksOfMethods;
+    }
+
+    /** {@return the number of callbacks of the application, such as a {@code @TransactionalEventListener}} */
+    static int callbacks() {
+        if (!TransactionSynchronizationManager.isSynchronizationActive()) {
+            return 0;
+        }
+        return (int) TransactionSynchronizationManager.getSynchronizations().stream()
+                .filter(Predicate.not(DatabaseTransactionMark.class::isInstance))
+                .count();
     }
 
     /** The application is about to run SQL on the connection of the record. */
     void beforeStatement() {
         if (!inMethod) {
-            refuse(isolation.admit("SQL outside of a @Transactional method", TransactionDefinition.ISOLATION_DEFAULT));
+            admit("SQL outside of a @Transactional method", TransactionDefinition.ISOLATION_DEFAULT);
         }
+    }
+
+    private void admit(String code, int level) {
+        boolean inheritsLevel = completesMethods && level == TransactionDefinition.ISOLATION_DEFAULT;
+        refuse(inheritsLevel ? Optional.empty() : isolation.admit(code, level));
     }
 
     private void refuse(Optional<String> reason) {

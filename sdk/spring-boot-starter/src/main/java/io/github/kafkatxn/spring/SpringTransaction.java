@@ -230,6 +230,7 @@ final class SpringTransaction implements JdbcTransaction {
      */
     @Override
     public boolean endRecord() {
+        methods.endTransform();
         writeEntities();
         boolean more = !suspended && !hasCallbacks() && clearEntities();
         shared |= more;
@@ -288,9 +289,7 @@ final class SpringTransaction implements JdbcTransaction {
 
     /** {@return whether the commit calls code of the application, such as a {@code @TransactionalEventListener}} */
     private static boolean hasCallbacks() {
-        return TransactionSynchronizationManager.isSynchronizationActive()
-                && !TransactionSynchronizationManager.getSynchronizations().stream()
-                        .allMatch(DatabaseTransactionMark.class::isInstance);
+        return JoinedMethods.callbacks() > 0;
     }
 
     @Override

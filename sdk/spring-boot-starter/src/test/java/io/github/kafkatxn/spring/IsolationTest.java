@@ -16,6 +16,8 @@ import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.StopReason;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
@@ -50,6 +52,7 @@ import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.orm.jpa.vendor.HibernateJpaDialect;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -224,6 +227,35 @@ class IsolationTest {
             });
             assertThat(message).contains("two isolation levels", "repeatable declares REPEATABLE_READ");
             assertThat(bookings(context)).isEmpty();
+        });
+    }
+
+    /** Without a processor, the commit of the method would run this code, at the level of the method. */
+    @Test
+    void theListenersAndCallbacksOfOneMethodHaveItsLevel(ReferenceCluster kafka) {
+        List<String> orders = List.of("entity", "template", "method");
+        order(kafka, 1, orders);
+        application(true).withUserConfiguration(JpaTest.Entities.class).run(context -> {
+            Methods methods = context.getBean(Methods.class);
+            EntityManager entities =
+                    SharedEntityManagerCreator.createSharedEntityManager(context.getBean(EntityManagerFactory.class));
+            process(
+                    kafka,
+                    context,
+                    order -> methods.serializable(() -> {
+                        Runnable book = () -> book(context, order);
+                        switch (order) {
+                            case "entity" -> {
+                                var article = new EntityListenerTest.Article();
+                                article.listener = book;
+                                entities.persist(article);
+                            }
+                            case "template" -> beforeCommit(book);
+                            default -> beforeCommit(() -> methods.required(book));
+                        }
+                    }));
+            assertThat(bookings(context))
+                    .isEqualTo(orders.stream().map(order -> order + STRICT).toList());
         });
     }
 
