@@ -115,7 +115,7 @@ class RenamedGroupTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"no offsets", "later offsets", "member", "unsent outputs", "other topic id"})
+    @ValueSource(strings = {"no offsets", "later offsets", "member", "unsent outputs", "other topic id", "moved"})
     void aHandoverThatCouldRepeatOrSkipARecordIsRefused(String fault) throws Exception {
         var builder = renamed(shop.pool).formerGroups(shop.name::equals);
         if (!fault.equals("no offsets")) {
@@ -138,6 +138,12 @@ class RenamedGroupTest {
                 shop.execute("UPDATE #positions SET topic_id = 'AAAAAAAAAAAAAAAAAAAAAg'");
                 step = "a deleted topic or to another cluster";
             }
+            case "moved" -> {
+                shop.execute("UPDATE #positions SET topic_id = 'AAAAAAAAAAAAAAAAAAAAAg'");
+                shop.execute("INSERT INTO #positions VALUES ('renamed', 'AAAAAAAAAAAAAAAAAAAAAw', 0, '"
+                        + shop.payments.name() + "', 5, 0)");
+                step = "until renamed has applied a record in this cluster";
+            }
             default -> {}
         }
 
@@ -146,6 +152,29 @@ class RenamedGroupTest {
                 .asString()
                 .startsWith("ERROR")
                 .contains(step);
+    }
+
+    /** The renamed group has never seen a record of a quiet topic, so only the former group has its positions. */
+    @Test
+    void afterTheHandoverAQuietTopicMayBeRecreated() throws Exception {
+        Topic<String, String> quiet = shop.topic("orders-quiet");
+        shop.create(quiet, 1, Map.of());
+        shop.execute("INSERT INTO #positions VALUES ('" + shop.name + "', 'AAAAAAAAAAAAAAAAAAAAAg', 0, '" + quiet.name()
+                + "', 7, 0)");
+        copyOffsets(0);
+        shop.order("b");
+        Processor first = shop.start(renamed(shop.pool).formerGroups(shop.name::equals));
+        shop.assertPaid("a", "b");
+        first.close();
+        shop.write(quiet, 0, List.of("c"));
+
+        Processor second = shop.start(renamed(shop.pool)
+                .on(quiet, JdbcTransform.of(shop.database, shop::pay))
+                .formerGroups(shop.name::equals));
+
+        Shop.await(() -> second.stopReason().isPresent() || shop.applied().size() > 2);
+        assertThat(second.stopReason()).isEmpty();
+        shop.assertPaid("a", "b", "c");
     }
 
     private void copyOffsets(long added) throws Exception {

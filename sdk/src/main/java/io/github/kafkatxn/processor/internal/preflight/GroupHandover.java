@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
@@ -50,12 +51,14 @@ public final class GroupHandover {
     /**
      * {@return what is missing before the group may apply these input topics}
      *
+     * @param begun the partitions in which this group has a position
      * @param former the positions of each former group
      * @throws OutageException if the brokers do not answer
      */
-    Optional<String> obstacle(Set<String> topics, Map<String, Map<TopicIdPartition, Long>> former) {
+    Optional<String> obstacle(
+            Set<String> topics, Set<TopicIdPartition> begun, Map<String, Map<TopicIdPartition, Long>> former) {
         try (ClusterAdmin admin = ClusterAdmin.open(client.apply(TIMEOUT))) {
-            return obstacle(admin, topics, former, Deadline.in(TIMEOUT));
+            return obstacle(admin, topics, begun, former, Deadline.in(TIMEOUT));
         } catch (AuthorizationException e) {
             return Optional.of("allow Describe for the groups and their topics (" + e.getMessage() + ")");
         } catch (KafkaException e) {
@@ -66,6 +69,7 @@ public final class GroupHandover {
     private Optional<String> obstacle(
             ClusterAdmin admin,
             Set<String> topics,
+            Set<TopicIdPartition> begun,
             Map<String, Map<TopicIdPartition, Long>> former,
             Deadline deadline) {
         Set<String> read = new HashSet<>(topics);
@@ -85,8 +89,7 @@ public final class GroupHandover {
             Map<TopicPartition, Long> offsets = offsets(admin, old, deadline);
             for (var position : each.getValue().entrySet()) {
                 TopicPartition partition = position.getKey().topicPartition();
-                TopicDescription topic = existing.get(partition.topic());
-                if (topic == null || !topic.topicId().equals(position.getKey().topicId())) {
+                if (!exists(position.getKey(), existing)) {
                     continue;
                 }
                 recreated.remove(partition.topic());
@@ -102,9 +105,11 @@ public final class GroupHandover {
             }
             offsets.forEach((partition, offset) -> committed.merge(partition, offset, Math::max));
         }
-        if (!recreated.isEmpty()) {
-            return Optional.of("first let the old group apply a record of " + recreated + ", because its positions"
-                    + " belong to a deleted topic or to another cluster");
+        if (!recreated.isEmpty() && !hasBegunHere(admin, begun, deadline)) {
+            String step = begun.isEmpty()
+                    ? "first let the old group apply a record of " + recreated
+                    : "treat the old group as a second group until " + group + " has applied a record in this cluster";
+            return Optional.of(step + ", because the old positions belong to a deleted topic or to another cluster");
         }
         committed.forEach((partition, offset) -> finished.merge(partition, offset, Math::max));
         return finished.entrySet().stream()
@@ -118,6 +123,19 @@ public final class GroupHandover {
                 .findFirst()
                 .map(end -> "give the group " + group + " the offsets of the old one, such as " + end.getValue()
                         + " for " + end.getKey());
+    }
+
+    /** A group with a position in this cluster has not moved unnoticed. So a topic with another id was recreated. */
+    private static boolean hasBegunHere(ClusterAdmin admin, Set<TopicIdPartition> begun, Deadline deadline) {
+        Set<String> topics = begun.stream().map(TopicIdPartition::topic).collect(Collectors.toSet());
+        Map<String, TopicDescription> existing =
+                admin.topics().describe(topics, deadline).unless(Kind.MISSING, Kind.NOT_ALLOWED);
+        return begun.stream().anyMatch(partition -> exists(partition, existing));
+    }
+
+    private static boolean exists(TopicIdPartition partition, Map<String, TopicDescription> existing) {
+        TopicDescription topic = existing.get(partition.topic());
+        return topic != null && topic.topicId().equals(partition.topicId());
     }
 
     private static boolean hasMembers(ClusterAdmin admin, String group, Deadline deadline) {

@@ -175,7 +175,8 @@ public final class RenamedGroupCheck {
         if (!unknown.isEmpty()) {
             return new Verdict(Set.of(), Optional.of(ofUnknownGroups(ofUnknown, unknown)));
         }
-        Optional<String> obstacle = former.isEmpty() ? Optional.empty() : handover.obstacle(ofFormer, former);
+        Optional<String> obstacle =
+                former.isEmpty() ? Optional.empty() : handover.obstacle(ofFormer, own.keySet(), former);
         return new Verdict(ofFormer, obstacle.map(step -> ofFormerGroups(ofFormer, former.keySet(), step)));
     }
 
