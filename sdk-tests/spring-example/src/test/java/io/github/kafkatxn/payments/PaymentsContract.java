@@ -248,13 +248,13 @@ abstract class PaymentsContract {
         Pattern selector = Pattern.compile("(?:by \\(([^)]*)\\) [(a-z]+)?(kafka_(?!txn_outbox)\\w+)(?:\\{([^}]*)})?");
 
         assertThat(selector.matcher(queries).results()).isNotEmpty().allSatisfy(query -> {
-            // Prometheus adds the label job. Of a regular expression, only the name of the label is compared.
+            // Prometheus adds the label job. Of a regular expression or a negation, only the name is compared.
             // An empty value selects the series of applications that lack the label.
             String owner = query.group(2).startsWith("kafka_txn") ? "processor" : "spring_id";
             List<String> labels = Stream.of(owner, query.group(1), query.group(3))
                     .filter(Objects::nonNull)
                     .flatMap(list -> Stream.of(list.split(", ?")))
-                    .map(label -> label.replaceAll("=~.*", ""))
+                    .map(label -> label.replaceAll("(=~|!~|!=).*", ""))
                     .filter(label -> !label.equals("job") && !label.endsWith("=\"\""))
                     .map(label -> label.contains("=") ? label : label + "=")
                     .toList();
