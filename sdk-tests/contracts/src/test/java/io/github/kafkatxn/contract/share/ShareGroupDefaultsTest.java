@@ -64,7 +64,7 @@ class ShareGroupDefaultsTest {
     @CsvSource({
         "PROCESSOR, configure-group=true, accept-group-defaults=true",
         "LOOP, configureGroup(), acceptGroupDefaults()",
-        "CONSUMER, kafka-configs.sh, kafka.txn.accept.group.defaults=true"
+        "CONSUMER, kafka-configs.sh, kafkatxn.accept.group.defaults=true"
     })
     void theDefaultsAreRefusedBeforeTheGroupHasAPosition(Api api, String configure, String accept) {
         assertThat(refusal(api, false))
@@ -177,7 +177,7 @@ class ShareGroupDefaultsTest {
                 kafka.bootstrapServers(),
                 "group.id",
                 GROUP,
-                "kafka.txn.accept.group.defaults",
+                "kafkatxn.accept.group.defaults",
                 Boolean.toString(acceptsDefaults));
         var created =
                 TransactionalShareConsumer.createStrict(properties, new StringDeserializer(), new StringDeserializer());

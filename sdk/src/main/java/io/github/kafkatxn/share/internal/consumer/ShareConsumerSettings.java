@@ -11,7 +11,7 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 /** The checked properties of a share consumer. */
 public record ShareConsumerSettings(String groupId, ClientSettings client, boolean acceptsGroupDefaults) {
     /** The {@code acceptGroupDefaults()} of a consumer, which has no builder. */
-    public static final String ACCEPT_GROUP_DEFAULTS = "kafka.txn.accept.group.defaults";
+    public static final String ACCEPT_GROUP_DEFAULTS = "kafkatxn.accept.group.defaults";
 
     private static final String EXPLICIT = "explicit";
 
