@@ -100,6 +100,7 @@ final class Spacing {
         unanswered++;
         wakeUpsLeft = 0;
         if (waits()) {
+            price = Math.max(price, turn.waited);
             freeAt = now + gap(ENDS_IN_A_GAP);
         } else {
             // The times that the leaders would have had with waits.

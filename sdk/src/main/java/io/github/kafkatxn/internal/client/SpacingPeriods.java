@@ -22,12 +22,19 @@ final class SpacingPeriods {
     /** A period ends after this many useless transactions in a row. The wake-ups may begin only with the third. */
     static final int USELESS = 4;
 
+    /** It also ends when useless waits have wasted this time, because quick transactions can lie between them. */
+    private static final long ENOUGH_WASTE = 2 * Spacing.LONGEST_WAIT;
+
+    /** A quick transaction makes up for only this waste, because it may be quick without the waits, too. */
+    private static final long LARGEST_GAIN = Spacing.HOLD / 2;
+
     /** The transactions without waits after that. Not more, because brokers are also slow while they warm up. */
     static final int REST = 48;
 
     private int nextLength = SHORTEST;
     private int left;
     private int uselessInARow;
+    private long waste;
     private int restLeft;
     private long loss;
 
@@ -42,13 +49,14 @@ final class SpacingPeriods {
     /**
      * Counts a transaction.
      *
-     * @param delay the longest time from a leader's first records to their response, with the wait
+     * @param delay the longest time from a leader's first records to their response, with the wait; zero if no request
+     *     of the transaction could show a hold
      * @param held how much of that time looks like holds
-     * @param price the longest wait that the transaction has omitted
+     * @param price the longest wait that the transaction has had, or omitted
      */
     void transactionEnded(long delay, long held, long price) {
         if (waits()) {
-            endedWithWaits(delay);
+            endedWithWaits(delay, price);
         } else if (restLeft > 0) {
             restLeft--;
         } else {
@@ -71,10 +79,15 @@ final class SpacingPeriods {
         }
     }
 
-    private void endedWithWaits(long delay) {
-        uselessInARow = delay >= heldDelays / heldTransactions ? uselessInARow + 1 : 0;
+    private void endedWithWaits(long delay, long price) {
+        if (delay > 0) {
+            long gain = heldDelays / heldTransactions - delay;
+            uselessInARow = gain > 0 ? 0 : uselessInARow + 1;
+            // A stall is not the fault of the waits, so a transaction wastes at most their price.
+            waste = Math.max(0, waste - Math.max(-price, Math.min(LARGEST_GAIN, gain)));
+        }
         left--;
-        if (uselessInARow == USELESS) {
+        if (uselessInARow == USELESS || waste >= ENOUGH_WASTE) {
             left = 0;
             restLeft = REST;
             forgetHolds();
@@ -88,6 +101,7 @@ final class SpacingPeriods {
 
     private void forgetHolds() {
         loss = 0;
+        waste = 0;
         heldTransactions = 0;
         heldDelays = 0;
         nextLength = SHORTEST;

@@ -99,6 +99,56 @@ class SpacingTest {
         assertThat(times.stream().filter(time -> time > response + end)).hasSizeLessThan(50);
     }
 
+    @ParameterizedTest(name = "each fourth transaction has {0} leaders, {1} bytes and responses of {2} ms")
+    @CsvSource({"0, 0, 0", "12, 100000, 60", "1, 1000, 2"})
+    void otherTransactionsInBetweenDoNotKeepUselessWaits(int leaders, int bytesOfOther, long millis) {
+        hold = 0;
+        long withoutWaits = 3 * (60 * MS + end) + millis * MS + end;
+        long start = now;
+
+        for (int round = 0; round < 200; round++) {
+            bytes = 1_000;
+            response = 60 * MS;
+            run(3, 12);
+            bytes = bytesOfOther;
+            response = millis * MS;
+            run(1, leaders);
+        }
+
+        assertThat((now - start) / 200.0).isLessThan(1.15 * withoutWaits);
+    }
+
+    @Test
+    void largeTransactionsInBetweenDoNotKeepShortUselessWaitsEither() {
+        hold = 0;
+        response = 25 * MS;
+        int withWaits = 0;
+
+        for (int number = 1; number <= 500; number++) {
+            bytes = number % 4 == 0 ? Spacing.SMALL_BYTES + 1 : 1_000;
+            withWaits += transaction(1) > response + end ? 1 : 0;
+        }
+
+        assertThat(withWaits).isLessThan(75);
+    }
+
+    @ParameterizedTest(name = "each fourth transaction has {0} leaders, {1} bytes and responses of {2} ms")
+    @CsvSource({"0, 0, 0", "3, 100000, 60", "3, 1000, 500"})
+    void otherTransactionsInBetweenDoNotEndUsefulWaits(int leaders, int bytesOfOther, long millis) {
+        List<Long> times = new ArrayList<>();
+
+        for (int round = 0; round < 200; round++) {
+            bytes = 1_000;
+            response = 2 * MS;
+            times.addAll(run(3, 3));
+            bytes = bytesOfOther;
+            response = millis * MS;
+            run(1, leaders);
+        }
+
+        assertThat(mean(times)).isLessThan(Spacing.HOLD);
+    }
+
     @Test
     void oneSlowLeaderAmongQuickOnesHardlyBecomesSlower() {
         hold = 0;
