@@ -10,6 +10,7 @@ import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
+import io.github.kafkatxn.result.internal.Advice;
 import io.github.kafkatxn.result.internal.ErrorBuilder;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
@@ -80,6 +81,14 @@ final class CheckpointErrors {
                 .error();
     }
 
+    static TxnError secondPartition(TopicPartition partition, TopicPartition own) {
+        return unfit(
+                        "this producer keeps its checkpoints in " + own + ", so it cannot also use " + partition,
+                        "put the positions of all sources into one checkpoint, or give each source a producer with a"
+                                + " transactional id and a partition of its own.")
+                .error();
+    }
+
     /**
      * {@return the error of a read whose probe has failed}
      *
@@ -93,11 +102,18 @@ final class CheckpointErrors {
             return failure;
         }
         return ready.error()
-                .map(CheckpointErrors::notReady)
+                .map(CheckpointErrors::afterProbe)
                 .orElseGet(() -> named(ErrorClassifier.classify(
                         READ,
                         new TimeoutException("could not write to the topic of the checkpoints", failure.cause()),
                         Condition.USABLE)));
+    }
+
+    /** The refusal can advise to repeat the abort, but the caller does not have the transaction of the probe. */
+    private static TxnError afterProbe(TxnError refusal) {
+        return ErrorBuilder.from(notReady(refusal))
+                .nextStep("call recreate(), and continue at lastCheckpoint." + Advice.fencingWarning(refusal.cause()))
+                .build();
     }
 
     /** @param refusal that of {@link TransactionalProducer#checkReady}, which names init */

@@ -5,8 +5,6 @@ import io.github.kafkatxn.result.TxnException;
 import io.github.kafkatxn.result.TxnResult;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
@@ -23,8 +21,14 @@ final class Checkpoints {
 
     /** What a producer shares with its successors. Thread-safe. */
     static final class History {
-        /** The partitions in which a producer has read a checkpoint, or committed one. */
-        private final Set<TopicPartition> started = ConcurrentHashMap.newKeySet();
+        /**
+         * The partition of the first read that has had an answer. A transaction does not name the partition of its
+         * checkpoint, so with a second one, it could store the position of one source as that of the other.
+         */
+        private volatile @Nullable TopicPartition partition;
+
+        /** A producer has read a checkpoint, or committed one. */
+        private volatile boolean started;
 
         private volatile boolean asked;
 
@@ -52,6 +56,10 @@ final class Checkpoints {
             return TxnResult.failure(CheckpointErrors.notReady(refusal));
         }
         last = null;
+        TopicPartition own = history.partition;
+        if (own != null && !own.equals(partition)) {
+            return TxnResult.failure(CheckpointErrors.secondPartition(partition, own));
+        }
         Optional<String> found;
         try {
             found = new CheckpointReader(producer, partition).read();
@@ -63,7 +71,7 @@ final class Checkpoints {
                     .map(CheckpointErrors::notReady)
                     .orElseGet(() -> CheckpointErrors.unreadable(e, producer.settings())));
         }
-        if (found.isEmpty() && history.started.contains(partition)) {
+        if (found.isEmpty() && history.started) {
             return TxnResult.failure(CheckpointErrors.lost(partition));
         }
         remember(new Last(partition, found.orElse(null)));
@@ -72,8 +80,9 @@ final class Checkpoints {
 
     private void remember(Last stored) {
         last = stored;
+        history.partition = stored.partition;
         if (stored.checkpoint != null) {
-            history.started.add(stored.partition);
+            history.started = true;
         }
     }
 

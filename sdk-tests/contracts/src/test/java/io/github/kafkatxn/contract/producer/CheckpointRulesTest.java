@@ -143,10 +143,28 @@ class CheckpointRulesTest extends ProducerFixture {
     }
 
     @Test
-    void aMissingTopicOrPartitionIsNotCreated() {
+    void aSecondPartitionIsRefusedAlsoToASuccessorButNotToAProducerOfItsOwn() {
+        TopicPartition second = CheckpointContract.compactedTopic(probe());
+        cluster().produce(second.topic(), id, "0");
+
+        assertStops(producer.lastCheckpoint(second), "keeps its checkpoints in " + checkpoints);
+        assertStops(commit("0", "1"), "has not read");
+        producer = recreate(producer);
+        assertStops(producer.lastCheckpoint(second), "keeps its checkpoints in " + checkpoints);
+        commit(last().orElseThrow(), "1").orElseThrow();
+
+        restart(settings());
+        assertThat(retry(() -> producer.lastCheckpoint(second)).orElseThrow()).isEqualTo("0");
+    }
+
+    @Test
+    void aMissingTopicOrPartitionIsNotCreatedAndCanBeCorrected() {
+        restart(settings());
+
         assertStops(producer.lastCheckpoint(new TopicPartition(checkpoints.topic(), 1)), "does not exist");
         assertStops(producer.lastCheckpoint(new TopicPartition("missing", 0)), "--create --topic missing");
         assertThat(cluster().state().topics()).doesNotContain("missing");
+        assertThat(last().orElseThrow()).isEqualTo("0");
     }
 
     @ParameterizedTest
@@ -179,6 +197,20 @@ class CheckpointRulesTest extends ProducerFixture {
 
         assertThat(error.action()).isEqualTo(Action.RETRY_CALL);
         assertThat(error.message()).startsWith("lastCheckpoint failed").contains("call lastCheckpoint again");
+        assertThat(last().orElseThrow()).isEqualTo("0");
+    }
+
+    @Test
+    void anUnansweredAbortOfTheProbeAsksForANewProducer() {
+        restart(withCallTimeout(Duration.ofSeconds(2)));
+        FaultRule unanswered = cluster().faults().on(ApiKey.END_TXN).everyTime().dropBeforeHandling();
+
+        TxnError error = error(last());
+        unanswered.remove();
+
+        assertThat(error.action()).isEqualTo(Action.RECREATE);
+        assertThat(error.nextStep()).contains("recreate()", "lastCheckpoint").doesNotContain("abort");
+        producer = recreate(producer);
         assertThat(last().orElseThrow()).isEqualTo("0");
     }
 
