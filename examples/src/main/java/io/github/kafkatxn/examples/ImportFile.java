@@ -129,7 +129,8 @@ public final class ImportFile {
             long imported = Long.parseLong(checkpoint.substring(0, checkpoint.indexOf(' ')));
             while (count < imported && !next(1).isEmpty()) {}
             if (!position().equals(checkpoint)) {
-                throw new IllegalStateException("The file does not begin with the " + imported + " imported lines");
+                throw new IllegalStateException("The file does not begin with the " + imported
+                        + " imported lines; it has the position " + position());
             }
         }
     }

@@ -56,7 +56,8 @@ class ImportFileTest {
         List<String> changed = new ArrayList<>(lines(5));
         changed.set(1, "other");
 
-        assertThat(runs.finish(runs.write(changed), 1)).contains("The file does not begin with the 3 imported lines");
+        assertThat(runs.finish(runs.write(changed), 1))
+                .containsPattern("The file does not begin with the 3 imported lines; it has the position 3 \\d+");
         assertThat(runs.finish("--first-start", 1)).contains("already has the checkpoint 3 ");
         assertThat(runs.finish(runs.write(lines(5)), 0)).contains("Starting after line 3", "Finished after line 5");
         assertThat(imported()).isEqualTo(lines(5));
