@@ -146,7 +146,7 @@ class SpacingTest {
             run(1, leaders);
         }
 
-        assertThat(mean(times)).isLessThan(Spacing.HOLD);
+        assertThat(mean(times)).isLessThan(20.0 * MS);
     }
 
     @Test
