@@ -51,6 +51,7 @@ final class PolledInput {
     private @Nullable ConsumerGroupMetadata member;
 
     private boolean inDoubt;
+    private boolean hasEarlierMarkers;
 
     /** A poll of the open transaction has returned a record that an earlier one had returned too. */
     private boolean repeated;
@@ -91,9 +92,11 @@ final class PolledInput {
         }
         topicIds.keySet().removeAll(recreated);
         unreadable.recreated(recreated);
-        // The offsets behind markers need no seek. They wait for the next commit, so that the lag reaches 0.
-        boolean keepsMarkers =
-                !nextOffsets.isEmpty() && consumer.groupMetadata().equals(member);
+        // The offsets behind markers need no seek. They wait for the next commit, so that the lag reaches 0. But they
+        // wait only once, because those of a deleted topic would fail each commit.
+        boolean keepsMarkers = !hasEarlierMarkers
+                && !nextOffsets.isEmpty()
+                && consumer.groupMetadata().equals(member);
         nextOffsets.entrySet().removeIf(each -> {
             Position position = positions.position(consumer, each.getKey());
             return !keepsMarkers
@@ -364,7 +367,8 @@ final class PolledInput {
     private void forgetRecords() {
         firstOffsets.clear();
         recreated.clear();
-        if (nextOffsets.isEmpty()) {
+        hasEarlierMarkers = !nextOffsets.isEmpty();
+        if (!hasEarlierMarkers) {
             member = null;
         }
         repeated = false;

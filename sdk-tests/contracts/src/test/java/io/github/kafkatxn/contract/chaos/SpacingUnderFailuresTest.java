@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * A loop and a processor copy 200 records per second on three real brokers, and a producer commits one transaction
- * after another. The leaders hold their records, so all three space their requests. Each broker is killed once and
- * paused once, so the failures meet the leaders and the coordinators.
+ * after another. A program spaces its requests whenever the leaders have held its records, which the test does not
+ * force. Each broker is killed once and paused once, so the failures meet the leaders and the coordinators.
  */
 @Tag("nightly")
 class SpacingUnderFailuresTest {

@@ -243,6 +243,20 @@ class PollGuardsTest extends PollFixture {
     }
 
     @Test
+    void offsetsBehindAbortedRecordsThatAlwaysFailAreDropped() {
+        payer.start("assign").orderAndPay("a");
+        kafka.produceAborted("orders", null, new byte[1], Map.of());
+        kafka.faults().on(ApiKey.TXN_OFFSET_COMMIT).everyTime().answerWith(Errors.TRANSACTION_ABORTABLE);
+        payer.repeatUntil(payer::step, () -> payer.consumer.position(ORDERS) == 3);
+
+        payer.step();
+        payer.errors.clear();
+        payer.step();
+
+        assertThat(payer.errors).isEmpty();
+    }
+
+    @Test
     void idlePollsSendNoRequestAndAreNoTransactions() {
         List<String> events = new ArrayList<>();
         payer.settings.listener(new TransactionListener() {
