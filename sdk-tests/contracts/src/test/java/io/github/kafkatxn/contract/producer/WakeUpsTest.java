@@ -6,6 +6,7 @@ import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.cluster.fault.RequestQuery;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import java.time.Duration;
@@ -34,12 +35,14 @@ class WakeUpsTest {
     private int committed;
 
     @Test
-    void aWakeUpUsesUpNoFaultButAnotherRequestForMetadataDoes() {
+    void faultsAndQueriesIgnoreAWakeUpButNotAnotherRequestForMetadata() {
         kafka.createTopics("out:1", "other:1");
         producer.init().orElseThrow();
         commit("out");
         kafka.faults().on(ApiKey.PRODUCE).everyTime().delayAnswer(Duration.ofMillis(60));
         FaultRule fault = kafka.faults().on(ApiKey.METADATA).answerWith(Errors.LEADER_NOT_AVAILABLE);
+        kafka.requests().clear();
+        RequestQuery metadata = kafka.requests().on(ApiKey.METADATA).clientId("producer-spaced");
 
         while (wakeUps() == 0) {
             assertThat(committed).as("transactions without a wake-up").isLessThan(300);
@@ -49,8 +52,10 @@ class WakeUpsTest {
 
         assertThat(kafka.records("out")).hasSize(committed);
         assertThat(fault.hits()).isZero();
+        assertThat(metadata.list()).isEmpty();
         commit("other");
         assertThat(fault.hits()).isOne();
+        assertThat(metadata.list()).isNotEmpty();
     }
 
     private void commit(String topic) {
@@ -60,10 +65,10 @@ class WakeUpsTest {
         committed++;
     }
 
-    private int wakeUps() {
-        return kafka.requests()
-                .on(ApiKey.METADATA)
-                .where(MetadataRequestData.class, MetadataRequestData::includeTopicAuthorizedOperations)
+    private long wakeUps() {
+        return kafka.requests().list().stream()
+                .filter(logged -> logged.request() instanceof MetadataRequestData request
+                        && request.includeTopicAuthorizedOperations())
                 .count();
     }
 }

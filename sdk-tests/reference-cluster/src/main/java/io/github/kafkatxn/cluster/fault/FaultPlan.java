@@ -7,7 +7,8 @@ import java.util.List;
  * {@link TransactionFault} must be used by one thread only.
  *
  * <p>After slow responses, a producer of the SDK may wake its coordinator with a Metadata request for no topic. That
- * depends on timing, so no {@link Fault} applies to such a request. The {@link RequestLog} shows it.
+ * depends on timing, so no {@link Fault} applies to such a request, and no {@link RequestQuery} finds it. Only
+ * {@link RequestLog#list} shows it.
  */
 public interface FaultPlan {
 

@@ -168,7 +168,7 @@ public final class Faults implements FaultPlan, RequestInterceptor {
             pending.finish(ResponseAction.CLOSE_CONNECTION);
             return;
         }
-        RequestRule rule = received.isWakeUp() ? null : matchingRule(received, intercepted);
+        RequestRule rule = matchingRule(received, intercepted);
         if (rule == null) {
             intercepted.handleNormally();
         } else {

@@ -12,7 +12,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
-/** The conditions that select requests. Immutable. */
+/** The conditions that select requests. No filter selects a wake-up, because timing causes it. Immutable. */
 final class RequestFilter {
     private final @Nullable MessageFormat format;
     private final List<Condition> conditions;
@@ -70,6 +70,7 @@ final class RequestFilter {
         boolean rightKey =
                 format == null || format.key() == received.request().format().key();
         return rightKey
+                && !received.isWakeUp()
                 && conditions.stream().allMatch(condition -> condition.matches().test(received))
                 && (!selectsPartitions() || selectsPartitionOf(received));
     }
