@@ -38,7 +38,7 @@ public interface TransactionListener {
         OLD_CLIENT,
         /** By topic name, version 5: the cluster has no id for one of the topics. */
         TOPIC_WITHOUT_ID,
-        /** By {@code KafkaProducer}: the transaction is of version 1. */
+        /** By {@code KafkaProducer}: the transaction is of version 1. Given topic ids are compared afterwards. */
         TRANSACTION_VERSION_1,
         /** By {@code KafkaProducer}: the internals of this version of kafka-clients are not known. */
         UNKNOWN_CLIENT

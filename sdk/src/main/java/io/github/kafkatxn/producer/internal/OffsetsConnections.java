@@ -101,6 +101,23 @@ public final class OffsetsConnections {
     }
 
     /**
+     * As {@link #send}, for offsets that {@code KafkaProducer} has added to a transaction of version 1. Only checks
+     * that the group coordinator still has the given topic ids.
+     */
+    public void verifyTopicIds(
+            TransactionalIdentity producer,
+            Map<TopicPartition, OffsetAndMetadata> offsets,
+            ConsumerGroupMetadata group,
+            Map<String, Uuid> topicIds,
+            Deadline deadline,
+            Consumer<RuntimeException> onRetry,
+            OffsetsListener listener) {
+        new TxnOffsetCommitCall(
+                        connections, coordinators, topics, producer, group, offsets, topicIds, deadline, listener)
+                .verify(retries, onRetry);
+    }
+
+    /**
      * Rejects offsets whose metadata is longer than the group coordinator allows. {@link #send} needs no such check,
      * because the response of the coordinator names the partitions, and the transaction can be aborted.
      *

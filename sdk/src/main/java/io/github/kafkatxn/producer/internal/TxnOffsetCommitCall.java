@@ -102,6 +102,12 @@ final class TxnOffsetCommitCall {
         return route;
     }
 
+    /** As {@link #run}, for offsets that {@code KafkaProducer} has sent already: only compares the topic ids. */
+    void verify(RetryLoop retries, Consumer<RuntimeException> onRetry) {
+        Set.copyOf(pending.keySet()).forEach(partition -> accepted(partition, OffsetsPath.TRANSACTION_VERSION_1));
+        run(retries, onRetry);
+    }
+
     /** {@return the temporary error of this attempt, or null after success} */
     private @Nullable RetriableException attempt() {
         try {

@@ -239,22 +239,6 @@ class PollRecoveryTest extends PollFixture {
         payer.assertPays("before", "a");
     }
 
-    /** The producer has never sent offsets for the topic, so only the consumer knows its old id. */
-    @Test
-    void anInputThatIsRecreatedInTheFirstTransactionIsReadFromItsBeginning() {
-        payer.start("assign").order("deleted");
-        try (var transaction = payer.begin()) {
-            pay(transaction, payer.awaitRecords(transaction));
-            get(payer.admin.deleteTopics(List.of("orders")).all());
-            kafka.createTopics("orders:1");
-            payer.order("a", "b");
-
-            assertThat(error(transaction.commit()).action()).isEqualTo(Action.ABORT_AND_RESET_POSITIONS);
-        }
-
-        payer.assertPays("a", "b");
-    }
-
     @Test
     void aFailedTransactionOfADirectPollIsReplayed() {
         payer.start("assign").orderAndPay("a");

@@ -1,0 +1,63 @@
+package io.github.kafkatxn.contract.producer.poll;
+
+import static io.github.kafkatxn.contract.producer.poll.Payer.pay;
+import static io.github.kafkatxn.contract.support.Calls.error;
+import static io.github.kafkatxn.contract.support.ClusterProbe.get;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.result.Action;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The commit compares the ids of the polled topics, also where the request for the offsets has no ids. */
+@WithKafka(properties = PollFixture.NO_DELAY)
+class RecreatedInputTest extends PollFixture {
+    @Test
+    void aRecreatedInputIsReadFromItsBeginning() {
+        assertRecreationIsNoticed();
+    }
+
+    @Test
+    @WithKafka(transactionVersion = 1, properties = NO_DELAY)
+    void withTransactionVersion1ARecreatedInputIsReadFromItsBeginning() {
+        assertRecreationIsNoticed();
+    }
+
+    @Test
+    @WithKafka(transactionVersion = 1, maxVersions = "OFFSET_FETCH:9", properties = NO_DELAY)
+    void withoutIdsInOffsetFetchARecreatedInputIsReadFromItsBeginning() {
+        assertRecreationIsNoticed();
+    }
+
+    @Test
+    @WithKafka(transactionVersion = 1, properties = NO_DELAY)
+    void aLostAnswerToTheComparisonFailsNoTransaction() {
+        FaultRule lost =
+                kafka.faults().on(ApiKey.OFFSET_FETCH).clientId("payer").closeAfterHandling();
+        payer.settings.property("client.id", "payer");
+
+        payer.start("assign").orderAndPay("a");
+
+        payer.assertPays("a");
+        assertThat(lost.hits()).isOne();
+        assertThat(payer.errors).isEmpty();
+    }
+
+    /** The producer has never sent offsets for the topic, so only the consumer knows its old id. */
+    private void assertRecreationIsNoticed() {
+        payer.start("assign").order("deleted");
+        try (var transaction = payer.begin()) {
+            pay(transaction, payer.awaitRecords(transaction));
+            get(payer.admin.deleteTopics(List.of("orders")).all());
+            kafka.createTopics("orders:1");
+            payer.order("a", "b");
+
+            assertThat(error(transaction.commit()).action()).isEqualTo(Action.ABORT_AND_RESET_POSITIONS);
+        }
+
+        payer.assertPays("a", "b");
+    }
+}
