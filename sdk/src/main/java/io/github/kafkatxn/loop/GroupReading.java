@@ -1,8 +1,8 @@
 package io.github.kafkatxn.loop;
 
-import io.github.kafkatxn.internal.client.SharedHeap;
 import io.github.kafkatxn.internal.config.ClientFactory;
 import io.github.kafkatxn.internal.config.ClientSettings;
+import io.github.kafkatxn.internal.engine.SharedHeap;
 import io.github.kafkatxn.internal.topic.PollLimit;
 import io.github.kafkatxn.loop.internal.Positions;
 import java.util.function.Function;

@@ -6,17 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.metrics.TransactionMetrics;
+import io.github.kafkatxn.producer.internal.pool.CollectedBatch;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.BatchResult.Committed;
 import io.github.kafkatxn.result.BatchResult.NotCommitted;
-import io.github.kafkatxn.result.ErrorClassifier;
-import io.github.kafkatxn.result.Operation;
-import io.github.kafkatxn.result.TxnError;
 import io.github.resilience4j.retry.RetryConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -25,7 +22,6 @@ import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RoundRobinPartitioner;
 import org.apache.kafka.common.errors.SerializationException;
-import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -180,34 +176,6 @@ class TransactionPoolTest {
                         assertThat(not.error().nextStep()).contains("memory and thread limits");
                     });
         }
-    }
-
-    @Test
-    void aBatchThatWasSentDoesNotNameAnEarlierFailureOfInit() {
-        TxnError earlier =
-                ErrorClassifier.classify(Operation.INIT, new OutOfMemoryError(), ErrorClassifier.Condition.NEW);
-        PendingBatch batch = new PendingBatch(List.of(), Deadline.in(Duration.ZERO), earlier);
-
-        batch.startSending(SETTINGS);
-
-        assertThat(batch.end(new TimeoutException("the deadline has passed")))
-                .isInstanceOfSatisfying(
-                        NotCommitted.class,
-                        not -> assertThat(not.error().message())
-                                .contains("Check that the brokers")
-                                .doesNotContain("memory"));
-    }
-
-    @Test
-    void aBatchThatTimesOutAfterAnOutOfMemoryErrorDoesNotBlameTheBrokers() {
-        TxnError earlier =
-                ErrorClassifier.classify(Operation.INIT, new OutOfMemoryError(), ErrorClassifier.Condition.NEW);
-        PendingBatch batch = new PendingBatch(List.of(), Deadline.in(Duration.ZERO), earlier);
-
-        assertThat(batch.end(new TimeoutException("the deadline has passed")))
-                .isInstanceOfSatisfying(
-                        NotCommitted.class,
-                        not -> assertThat(not.error().nextStep()).contains("memory and thread limits"));
     }
 
     @Test

@@ -1,6 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
-import io.github.kafkatxn.internal.failure.TransformConfigException;
+import io.github.kafkatxn.internal.engine.TransformConfigException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;

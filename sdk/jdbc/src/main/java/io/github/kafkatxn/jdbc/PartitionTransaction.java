@@ -1,7 +1,7 @@
 package io.github.kafkatxn.jdbc;
 
-import io.github.kafkatxn.internal.failure.IsolationNeededException;
-import io.github.kafkatxn.internal.failure.TransformConfigException;
+import io.github.kafkatxn.internal.engine.IsolationNeededException;
+import io.github.kafkatxn.internal.engine.TransformConfigException;
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.processor.DatabaseTransform.DatabaseTransaction;
 import io.github.kafkatxn.processor.OutageException;

@@ -1,7 +1,7 @@
 package io.github.kafkatxn.spring;
 
-import io.github.kafkatxn.internal.failure.IsolationNeededException;
-import io.github.kafkatxn.internal.failure.TransformConfigException;
+import io.github.kafkatxn.internal.engine.IsolationNeededException;
+import io.github.kafkatxn.internal.engine.TransformConfigException;
 import java.lang.reflect.Method;
 import java.util.Optional;
 import java.util.function.Predicate;

@@ -1,6 +1,6 @@
 package io.github.kafkatxn.spring;
 
-import io.github.kafkatxn.internal.failure.TransformConfigException;
+import io.github.kafkatxn.internal.engine.TransformConfigException;
 import io.github.kafkatxn.jdbc.internal.JdbcTransaction;
 import io.github.kafkatxn.jdbc.internal.NetworkTimeout;
 import java.sql.Connection;

@@ -10,7 +10,7 @@ import io.apicurio.registry.serde.avro.AvroSerde;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.deadletter.LetterFilter;
-import io.github.kafkatxn.internal.failure.ParseErrors;
+import io.github.kafkatxn.internal.engine.ParseErrors;
 import io.github.kafkatxn.loop.RecordLoop;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.RecordTransform;

@@ -71,7 +71,7 @@ public final class Causes {
     }
 
     /** {@return the class of each stack frame, beginning with the one that has created the exception} */
-    static Stream<String> callers(Throwable exception) {
+    public static Stream<String> callers(Throwable exception) {
         return Stream.of(exception.getStackTrace()).map(StackTraceElement::getClassName);
     }
 

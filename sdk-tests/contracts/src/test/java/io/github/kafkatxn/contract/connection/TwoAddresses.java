@@ -9,7 +9,7 @@ import io.github.kafkatxn.contract.support.SmallJvm;
 import io.github.kafkatxn.internal.config.ClientSettings;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.producer.ProducerSettings;
-import io.github.kafkatxn.producer.internal.StableOffsets;
+import io.github.kafkatxn.producer.internal.offsets.StableOffsets;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;

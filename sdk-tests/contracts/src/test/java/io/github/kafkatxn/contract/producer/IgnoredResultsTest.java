@@ -14,7 +14,7 @@ import io.github.kafkatxn.contract.support.ProducerFixture;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionPool;
 import io.github.kafkatxn.producer.TransactionalProducer;
-import io.github.kafkatxn.producer.internal.ProducerAccess;
+import io.github.kafkatxn.producer.internal.core.BareProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.TxnError;
@@ -157,22 +157,23 @@ class IgnoredResultsTest extends ProducerFixture {
     @Test
     void aPartOfTheLibraryReportsAnUnansweredAbortItself() {
         var settings = withCallTimeout(Duration.ofSeconds(1)).build();
-        var producer = closeAfterTest(
-                ProducerAccess.<String, String>create(settings, StringSerializer::new, StringSerializer::new));
-        TxnResult.repeat(producer::init, () -> true).orElseThrow();
-        var transaction = producer.beginTransaction().orElseThrow();
-        transaction.send(new ProducerRecord<>(out, "a"));
-        FaultRule held = cluster().faults().on(ApiKey.END_TXN).everyTime().holdAnswer();
-        eventually("the record")
-                .until(() -> !cluster()
-                        .requests()
-                        .on(ApiKey.PRODUCE)
-                        .topic(out)
-                        .list()
-                        .isEmpty());
+        try (var producer =
+                BareProducer.<String, String>create(settings, StringSerializer::new, StringSerializer::new)) {
+            TxnResult.repeat(producer::init, () -> true).orElseThrow();
+            var transaction = producer.beginTransaction().orElseThrow();
+            transaction.send(new ProducerRecord<>(out, "a"));
+            FaultRule held = cluster().faults().on(ApiKey.END_TXN).everyTime().holdAnswer();
+            eventually("the record")
+                    .until(() -> !cluster()
+                            .requests()
+                            .on(ApiKey.PRODUCE)
+                            .topic(out)
+                            .list()
+                            .isEmpty());
 
-        assertThat(transaction.abort().action()).contains(Action.RETRY_CALL);
-        held.remove();
+            assertThat(transaction.abort().action()).contains(Action.RETRY_CALL);
+            held.remove();
+        }
 
         assertThat(log.lines("abort failed")).isEmpty();
     }

@@ -27,7 +27,7 @@ public interface JdbcTransaction extends AutoCloseable {
      * of the transform, also after an exception, and before the commit.
      *
      * @param transformConnection the wrapper of {@link #connection()} that the transform receives
-     * @throws io.github.kafkatxn.internal.failure.TransformConfigException if changes may commit separately; the
+     * @throws io.github.kafkatxn.internal.engine.TransformConfigException if changes may commit separately; the
      *     processor stops
      */
     default void checkParticipants(Connection transformConnection) {}
@@ -35,7 +35,7 @@ public interface JdbcTransaction extends AutoCloseable {
     /**
      * The transform creates a statement on the connection that it has received.
      *
-     * @throws io.github.kafkatxn.internal.failure.TransformConfigException if the statement must not run; so does the
+     * @throws io.github.kafkatxn.internal.engine.TransformConfigException if the statement must not run; so does the
      *     next {@link #checkParticipants}
      */
     default void beforeStatement() {}

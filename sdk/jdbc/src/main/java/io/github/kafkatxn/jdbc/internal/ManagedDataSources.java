@@ -1,6 +1,6 @@
 package io.github.kafkatxn.jdbc.internal;
 
-import io.github.kafkatxn.internal.failure.TransformConfigException;
+import io.github.kafkatxn.internal.engine.TransformConfigException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;

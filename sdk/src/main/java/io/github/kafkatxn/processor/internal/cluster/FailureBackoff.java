@@ -1,6 +1,7 @@
 package io.github.kafkatxn.processor.internal.cluster;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.github.kafkatxn.internal.engine.RefusedMember;
 import io.github.kafkatxn.internal.failure.AccessRefusals;
 import io.github.kafkatxn.internal.failure.WarningLimiter;
 import io.github.kafkatxn.internal.group.PermanentFailures;
@@ -9,7 +10,6 @@ import io.github.kafkatxn.processor.internal.rules.ClusterFailures;
 import io.github.kafkatxn.processor.internal.settings.Settings;
 import io.github.kafkatxn.processor.internal.shell.LaneContext;
 import io.github.kafkatxn.processor.internal.shell.ProcessorLog;
-import io.github.kafkatxn.producer.internal.RefusedMember;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;

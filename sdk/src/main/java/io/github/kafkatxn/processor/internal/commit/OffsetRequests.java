@@ -1,7 +1,7 @@
 package io.github.kafkatxn.processor.internal.commit;
 
 import io.github.kafkatxn.producer.TransactionListener;
-import io.github.kafkatxn.producer.internal.OffsetsListener;
+import io.github.kafkatxn.producer.internal.offsets.OffsetsListener;
 import org.apache.kafka.common.Node;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.github.kafkatxn.processor.internal.transform;
 
 import io.github.kafkatxn.internal.client.Closing;
-import io.github.kafkatxn.internal.failure.SerdeException;
+import io.github.kafkatxn.internal.engine.SerdeException;
 import io.github.kafkatxn.internal.record.RecordData;
 import io.github.kafkatxn.processor.Topic;
 import java.util.HashMap;

@@ -1,0 +1,71 @@
+package io.github.kafkatxn.producer;
+
+import io.github.kafkatxn.producer.internal.checkpoint.Checkpoints;
+import io.github.kafkatxn.producer.internal.poll.OffsetHistory;
+import io.github.kafkatxn.producer.internal.poll.PolledConsumers;
+import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnResult;
+import io.github.kafkatxn.result.internal.Advice;
+import io.github.kafkatxn.result.internal.ErrorLink;
+
+/**
+ * The state of the application that a producer keeps when it replaces its client. It also fits errors to the
+ * application: the next step, and the link through which a seek finds the commits. Thread-safe.
+ */
+final class ApplicationState {
+    final OffsetHistory history = new OffsetHistory();
+    final PolledConsumers consumers;
+    final Checkpoints.History checkpoints = new Checkpoints.History();
+    final ImplicitAborts aborts = new ImplicitAborts();
+    final ReplacementPauses pauses = new ReplacementPauses();
+
+    private volatile boolean offsets;
+    private volatile boolean acknowledgements;
+    private volatile boolean polls;
+
+    ApplicationState(ProducerSettings settings) {
+        this.consumers = new PolledConsumers(history, settings.client.homeCluster());
+    }
+
+    void sawOffsets() {
+        offsets = true;
+    }
+
+    void sawAcknowledgements() {
+        acknowledgements = true;
+    }
+
+    void sawPoll() {
+        polls = true;
+    }
+
+    boolean hasPolled() {
+        return polls;
+    }
+
+    TxnError fit(TxnError error) {
+        TxnError linked = ErrorLink.of(error) == null ? unread(error) : error;
+        if (!polls && !offsets && !acknowledgements) {
+            return Advice.withoutConsumer(linked, checkpoints.hasAsked());
+        }
+        if (polls && !offsets && !acknowledgements) {
+            return Advice.forPoll(linked);
+        }
+        return acknowledgements && !offsets && !polls ? Advice.forShareGroup(linked) : linked;
+    }
+
+    <T> TxnResult<T> fit(TxnResult<T> result) {
+        return result.fold(value -> result, error -> TxnResult.failure(fit(error)));
+    }
+
+    /** {@return the error with a new link, which nobody has read} */
+    TxnError unread(TxnError error) {
+        return new ErrorLink(history).attachTo(error);
+    }
+
+    /** {@return the commits of the producer that has returned an error; none for any other error} */
+    static OffsetHistory historyOf(TxnError error) {
+        ErrorLink link = ErrorLink.of(error);
+        return link == null ? new OffsetHistory() : (OffsetHistory) link.source();
+    }
+}

@@ -1,0 +1,124 @@
+package io.github.kafkatxn.producer.internal.offsets;
+
+import io.github.kafkatxn.internal.config.ClientSettings;
+import io.github.kafkatxn.internal.time.Deadline;
+import io.github.kafkatxn.internal.wire.BrokerConnections;
+import io.github.kafkatxn.internal.wire.ErrorCodeExceptions;
+import io.github.kafkatxn.internal.wire.RetryLoop;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.OffsetFetchRequest;
+import org.apache.kafka.common.requests.OffsetFetchResponse;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Fetches committed offsets from a given broker. Kafka's clients choose the broker themselves, and can reach a former
+ * coordinator. Another thread may call {@link #close} at any time.
+ */
+public final class StableOffsets implements AutoCloseable {
+    private final BrokerConnections connections;
+    private final RetryLoop retries;
+
+    /**
+     * Creates the connections, but does not connect yet.
+     *
+     * @param producer the settings of a {@code KafkaProducer} that may commit offsets of the group
+     */
+    public StableOffsets(ClientSettings producer) {
+        AbstractConfig config = BrokerConnections.config(producer);
+        this.connections = BrokerConnections.open(config);
+        this.retries = new RetryLoop(config, connections::pause);
+    }
+
+    /**
+     * Waits until no open transaction contains offsets of these partitions.
+     *
+     * @param coordinator the broker to ask
+     * @param group the group id
+     * @param partitions at least one partition
+     * @param deadline when to give up
+     * @return the offsets, without the partitions that have none
+     * @throws RuntimeException the error of the broker, for example if it is no longer the coordinator
+     */
+    public Map<TopicPartition, OffsetAndMetadata> fetch(
+            Node coordinator, String group, Collection<TopicPartition> partitions, Deadline deadline) {
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
+        retries.run(
+                () -> read(send(coordinator, group, partitions, deadline), offsets),
+                last -> new TimeoutException("an open transaction still contains offsets of " + partitions, last),
+                cause -> {},
+                deadline);
+        return offsets;
+    }
+
+    private OffsetFetchResponseGroup send(
+            Node coordinator, String group, Collection<TopicPartition> partitions, Deadline deadline) {
+        List<OffsetFetchRequestTopics> topics = partitions.stream()
+                .collect(Collectors.groupingBy(
+                        TopicPartition::topic, Collectors.mapping(TopicPartition::partition, Collectors.toList())))
+                .entrySet()
+                .stream()
+                .map(topic ->
+                        new OffsetFetchRequestTopics().setName(topic.getKey()).setPartitionIndexes(topic.getValue()))
+                .toList();
+        OffsetFetchRequestData request = new OffsetFetchRequestData()
+                .setRequireStable(true)
+                .setGroups(
+                        List.of(new OffsetFetchRequestGroup().setGroupId(group).setTopics(topics)));
+        OffsetFetchResponse response = (OffsetFetchResponse) connections
+                .send(coordinator, OffsetFetchRequest.Builder.forTopicNames(request, true), deadline)
+                .responseBody();
+        return response.group(group);
+    }
+
+    /** {@return the error of a partition whose offset is in an open transaction, or null} */
+    private static @Nullable RetriableException read(
+            OffsetFetchResponseGroup answer, Map<TopicPartition, OffsetAndMetadata> offsets) {
+        Errors.forCode(answer.errorCode()).maybeThrow();
+        offsets.clear();
+        for (OffsetFetchResponseTopics topic : answer.topics()) {
+            for (OffsetFetchResponsePartitions each : topic.partitions()) {
+                TopicPartition partition = new TopicPartition(topic.name(), each.partitionIndex());
+                Errors error = Errors.forCode(each.errorCode());
+                ApiException failure = ErrorCodeExceptions.of(error, partition, answer.groupId());
+                if (error == Errors.UNSTABLE_OFFSET_COMMIT) {
+                    return (RetriableException) failure;
+                }
+                if (failure != null) {
+                    throw failure;
+                }
+                if (each.committedOffset() >= 0) {
+                    offsets.put(
+                            partition,
+                            new OffsetAndMetadata(each.committedOffset(), Optional.empty(), each.metadata()));
+                }
+            }
+        }
+        return null;
+    }
+
+    /** Ends a running call, and closes the connections. */
+    @Override
+    public void close() {
+        connections.close(Deadline.in(Duration.ofSeconds(1)));
+    }
+}

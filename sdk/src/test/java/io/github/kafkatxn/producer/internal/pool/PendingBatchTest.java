@@ -1,0 +1,116 @@
+package io.github.kafkatxn.producer.internal.pool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.internal.time.Deadline;
+import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.result.BatchResult.NotCommitted;
+import io.github.kafkatxn.result.ErrorClassifier;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.junit.jupiter.api.Test;
+
+class PendingBatchTest {
+
+    @Test
+    void aBatchThatWasSentDoesNotNameAnEarlierFailureOfInit() {
+        TxnError earlier =
+                ErrorClassifier.classify(Operation.INIT, new OutOfMemoryError(), ErrorClassifier.Condition.NEW);
+        PendingBatch batch = new PendingBatch(List.of(), Deadline.in(Duration.ZERO), earlier);
+
+        batch.startSending(ProducerSettings.builder()
+                .bootstrapServers("localhost:1")
+                .transactionalId("id")
+                .build());
+
+        assertThat(batch.end(new TimeoutException("the deadline has passed")))
+                .isInstanceOfSatisfying(
+                        NotCommitted.class,
+                        not -> assertThat(not.error().message())
+                                .contains("Check that the brokers")
+                                .doesNotContain("memory"));
+    }
+
+    @Test
+    void aBatchThatTimesOutAfterAnOutOfMemoryErrorDoesNotBlameTheBrokers() {
+        TxnError earlier =
+                ErrorClassifier.classify(Operation.INIT, new OutOfMemoryError(), ErrorClassifier.Condition.NEW);
+        PendingBatch batch = new PendingBatch(List.of(), Deadline.in(Duration.ZERO), earlier);
+
+        assertThat(batch.end(new TimeoutException("the deadline has passed")))
+                .isInstanceOfSatisfying(
+                        NotCommitted.class,
+                        not -> assertThat(not.error().nextStep()).contains("memory and thread limits"));
+    }
+
+    @Test
+    void aMissedDeadlineNamesTheMetadataOfATopicUntilTheClientKnowsIt() {
+        for (boolean known : List.of(false, true)) {
+            PendingBatch batch = new PendingBatch(
+                    List.of(new ProducerRecord<>("out", new byte[0])), Deadline.in(Duration.ZERO), null);
+            batch.startSending(ProducerSettings.builder()
+                    .bootstrapServers("localhost:1")
+                    .transactionalId("pool")
+                    .build());
+            if (known) {
+                batch.metadataArrived();
+            }
+
+            assertThat(batch.await(() -> ""))
+                    .asString()
+                    .contains(known ? "topics [out]. " : "waited for their metadata");
+        }
+    }
+
+    /** Only a parked virtual thread frees its carrier thread on Java 21. A thread in Object.wait has no blocker. */
+    @Test
+    void aCallerIsParkedWhileItWaits() throws InterruptedException {
+        PendingBatch batch = new PendingBatch(List.of(), Deadline.in(Duration.ofMinutes(1)), null);
+        Thread caller = new Thread(() -> batch.await(() -> ""));
+        caller.start();
+        while (caller.isAlive() && caller.getState() != Thread.State.TIMED_WAITING) {
+            Thread.onSpinWait();
+        }
+
+        Object blocker = LockSupport.getBlocker(caller);
+        batch.end(new IllegalStateException("the pool is closed"));
+        caller.join();
+
+        assertThat(blocker).isNotNull();
+    }
+
+    @Test
+    void aMissingTopicReplacesTheListOfPossibleCauses() {
+        var timeout = new TimeoutException("Topic out not present in metadata", new UnknownTopicOrPartitionException());
+        PendingBatch batch =
+                new PendingBatch(List.of(new ProducerRecord<>("out", new byte[0])), Deadline.in(Duration.ZERO), null);
+        batch.startSending(ProducerSettings.builder()
+                .bootstrapServers("localhost:1")
+                .transactionalId("pool")
+                .build());
+
+        batch.failed(ErrorClassifier.classify(Operation.SEND, timeout, Condition.USABLE));
+
+        assertThat(batch.await(() -> ""))
+                .asString()
+                .contains("Next: create the topic")
+                .doesNotContain("quota");
+    }
+
+    @Test
+    void eachTurnIsTwiceAsLongAsTheLastOneUpToTheTimeout() {
+        PendingBatch batch = new PendingBatch(List.of(), Deadline.in(Duration.ofSeconds(20)), null);
+
+        assertThat(Stream.generate(() -> batch.nextTurn(Duration.ofSeconds(2)).toSeconds())
+                        .limit(4))
+                .containsExactly(4L, 8L, 16L, 20L);
+    }
+}
