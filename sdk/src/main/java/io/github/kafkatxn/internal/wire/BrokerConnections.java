@@ -93,7 +93,7 @@ public final class BrokerConnections {
      */
     public static BrokerConnections open(AbstractConfig config, Optional<ProducerMetadata> producer) {
         String clientId = config.getString(ProducerConfig.CLIENT_ID_CONFIG);
-        // No call waits longer than max.block.ms. A longer attempt to connect would only delay other calls.
+        // As in KafkaProducer, one attempt waits at most max.block.ms. A longer one would only delay other calls.
         int requestTimeout = (int) Math.min(
                 config.getInt(ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG),
                 config.getLong(ProducerConfig.MAX_BLOCK_MS_CONFIG));

@@ -145,7 +145,7 @@ abstract class ErrorResponseContract extends ProducerFixture {
      */
     @Test
     void aTransactionIsNotCommittedWithoutItsOffsets() {
-        OpenTransaction open = new OpenTransaction(settings().property("max.block.ms", 1_500));
+        OpenTransaction open = new OpenTransaction(withCallTimeout(Duration.ofMillis(1_500)));
         TopicPartition in = new TopicPartition(topic("in"), 0);
         FaultRule rejected =
                 faults().on(ApiKey.TXN_OFFSET_COMMIT).everyTime().answerWith(Errors.CONCURRENT_TRANSACTIONS);

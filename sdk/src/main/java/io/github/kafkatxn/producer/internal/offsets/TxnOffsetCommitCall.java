@@ -232,7 +232,7 @@ final class TxnOffsetCommitCall {
         return new RejectedPartitionsException(
                 new TimeoutException(
                         "offsets of the topics " + topicNames(open) + " were not accepted within "
-                                + deadline.limit().toMillis() + " ms (max.block.ms, or the rest of callTimeout)",
+                                + deadline.limit().toMillis() + " ms (callTimeout)",
                         failures.isEmpty() ? last : ErrorCodeExceptions.decisive(failures)),
                 ErrorCodeExceptions.atDeadline(open, failures, last, deadline));
     }

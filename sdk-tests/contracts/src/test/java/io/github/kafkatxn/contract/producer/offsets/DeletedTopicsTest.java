@@ -26,7 +26,7 @@ class DeletedTopicsTest {
 
     @Test
     void offsetsOfADeletedTopicFailAtTheDeadline(ReferenceCluster cluster) {
-        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(3))) {
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(3))) {
             fixture.commit(5, IN, OTHER);
             fixture.deleteTopic("in");
             Transaction<String, String> transaction = fixture.begin();
@@ -43,7 +43,7 @@ class DeletedTopicsTest {
     /** The broker has accepted the offsets of the other topic, so the error does not contain it. */
     @Test
     void offsetsOfATopicDeletedBetweenTwoAttemptsFailAtTheDeadline(ReferenceCluster cluster) {
-        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(3))) {
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(3))) {
             Transaction<String, String> transaction = fixture.begin();
             TxnError error = fixture.sendExpectingErrorDuring(transaction, () -> fixture.deleteTopic("in"), IN, OTHER);
 
@@ -58,7 +58,7 @@ class DeletedTopicsTest {
     /** The producer sends no offsets, because it cannot find the topic id. */
     @Test
     void offsetsOfAnUnknownTopicFailAtTheDeadline(ReferenceCluster cluster) {
-        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(3))) {
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(3))) {
             fixture.deleteTopic("in");
             Transaction<String, String> transaction = fixture.begin();
             TxnError error = sendExpectingError(transaction, IN);
@@ -76,7 +76,7 @@ class DeletedTopicsTest {
     /** The offsets of the other topic were not sent either, because all topic ids must be known first. */
     @Test
     void anUnknownTopicIsNotReportedForOtherPartitions(ReferenceCluster cluster) {
-        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(3))) {
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(3))) {
             fixture.deleteTopic("in");
             Transaction<String, String> transaction = fixture.begin();
             TxnError error = sendExpectingError(transaction, IN, OTHER);
@@ -93,18 +93,16 @@ class DeletedTopicsTest {
         }
     }
 
-    /** The shorter one of {@code callTimeout} and {@code max.block.ms} limits the call. */
     @Test
-    void maxBlockMsLimitsTheCall(ReferenceCluster cluster) {
-        try (OffsetsFixture fixture =
-                new OffsetsFixture(cluster, Duration.ofSeconds(10), Map.of("max.block.ms", 1_000))) {
+    void theErrorNamesTheCallTimeout(ReferenceCluster cluster) {
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(2), Map.of("max.block.ms", 1_000))) {
             fixture.deleteTopic("in");
             Transaction<String, String> transaction = fixture.begin();
             TxnError error = sendExpectingError(transaction, IN);
 
             assertThat(error.cause())
                     .isInstanceOf(TimeoutException.class)
-                    .hasMessageContaining("[in] were not accepted within 1000 ms");
+                    .hasMessageContaining("[in] were not accepted within 2000 ms (callTimeout)");
             fixture.assertAbortKeepsProducerUsable(transaction);
         }
     }

@@ -4,6 +4,7 @@ import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.IN;
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.OTHER;
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.send;
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.sendExpectingError;
+import static io.github.kafkatxn.contract.support.Calls.retry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
@@ -77,7 +78,7 @@ class OffsetConnectionsTest {
             value = ApiKey.class,
             names = {"METADATA", "FIND_COORDINATOR", "TXN_OFFSET_COMMIT"})
     void aRequestWithoutAnswerDoesNotBlockTheNextOne(ApiKey key, ReferenceCluster cluster) {
-        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(1))) {
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(1))) {
             FaultRule lost = cluster.faults().on(key).clientId("producer-id").dropBeforeHandling();
             Transaction<String, String> transaction = fixture.begin();
             TxnError error = sendExpectingError(transaction, IN);
@@ -89,9 +90,21 @@ class OffsetConnectionsTest {
         }
     }
 
+    /** An abort during an outage can also end the transaction before it, if the brokers have skipped its marker. */
+    @Test
+    void theOffsetsOutlastAnOutageThatIsLongerThanMaxBlockMs(ReferenceCluster cluster) {
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(60), Map.of("max.block.ms", 500))) {
+            FaultRule lost = cluster.faults().on(ApiKey.TXN_OFFSET_COMMIT).times(2).dropBeforeHandling();
+
+            fixture.commit(5, IN);
+
+            assertThat(lost.hits()).isEqualTo(2);
+        }
+    }
+
     @Test
     void aConnectionThatIsNotReadyInTimeDoesNotBlockTheNextCall(ReferenceCluster cluster) {
-        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(2))) {
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(2))) {
             FaultRule lost = cluster.faults()
                     .on(ApiKey.API_VERSIONS)
                     .clientId("producer-id")
@@ -107,16 +120,16 @@ class OffsetConnectionsTest {
     /** The broker may receive a request after the call has timed out and the next transaction has begun. */
     @Test
     void aDelayedRequestDoesNotChangeTheNextTransaction(ReferenceCluster cluster) {
-        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(1))) {
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(1))) {
             fixture.commit(5, IN);
             FaultRule held = cluster.faults().on(ApiKey.TXN_OFFSET_COMMIT).hold();
             Transaction<String, String> late = fixture.begin();
             sendExpectingError(late, OTHER);
-            late.abort().orElseThrow();
+            retry(late::abort).orElseThrow();
             Transaction<String, String> next = fixture.begin();
             send(next, IN).orElseThrow();
             held.release();
-            next.commit().orElseThrow();
+            retry(next::commit).orElseThrow();
 
             assertThat(fixture.committed(OTHER)).isEqualTo(-1);
         }
@@ -172,7 +185,7 @@ class OffsetConnectionsTest {
 
             assertThat(result.isSuccess()).isTrue();
             assertThat(flag).isTrue();
-            transaction.commit().orElseThrow();
+            retry(transaction::commit).orElseThrow();
         }
     }
 

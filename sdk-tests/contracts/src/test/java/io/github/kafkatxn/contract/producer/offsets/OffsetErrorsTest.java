@@ -4,6 +4,7 @@ import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.IN;
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.IN_1;
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.OTHER;
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.sendExpectingError;
+import static io.github.kafkatxn.contract.support.Calls.retry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
@@ -86,8 +87,8 @@ class OffsetErrorsTest {
     @Test
     void atTheDeadlineTheErrorHasTheCauseOfTheRetries(ReferenceCluster cluster) {
         Map<String, Object> longBackoff =
-                Map.of("max.block.ms", 1_000, "retry.backoff.ms", 1_500, "retry.backoff.max.ms", 1_500);
-        try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(30), longBackoff)) {
+                Map.of("retry.backoff.ms", 1_500, "retry.backoff.max.ms", 1_500);
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(1), longBackoff)) {
             cluster.faults()
                     .on(ApiKey.FIND_COORDINATOR)
                     .clientId("producer-id")
@@ -98,7 +99,7 @@ class OffsetErrorsTest {
 
             assertThat(error.action()).isEqualTo(Action.ABORT_AND_REPLAY);
             assertThat(error.partitions().get(IN)).isInstanceOf(CoordinatorNotAvailableException.class);
-            assertThat(transaction.abort().isSuccess()).isTrue();
+            assertThat(retry(transaction::abort).isSuccess()).isTrue();
         }
     }
 
@@ -159,7 +160,7 @@ class OffsetErrorsTest {
     @EnumSource(
             names = {"UNKNOWN_TOPIC_ID", "UNKNOWN_TOPIC_OR_PARTITION", "CONCURRENT_TRANSACTIONS", "NOT_COORDINATOR"})
     void aLastingTransientErrorEndsTheCallAtTheDeadline(Errors code, ReferenceCluster cluster) {
-        try (OffsetsFixture fixture = OffsetsFixture.withOffsetsTimeout(cluster, Duration.ofSeconds(1))) {
+        try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(1))) {
             FaultRule rule = cluster.faults()
                     .on(ApiKey.TXN_OFFSET_COMMIT)
                     .topic("in")

@@ -86,11 +86,6 @@ final class OffsetsFixture implements AutoCloseable {
         retry(producer::init).orElseThrow();
     }
 
-    /** {@return a fixture in which only the offsets have a short timeout, and not init, commit and abort} */
-    static OffsetsFixture withOffsetsTimeout(ReferenceCluster cluster, Duration timeout) {
-        return new OffsetsFixture(cluster, Duration.ofSeconds(60), Map.of("max.block.ms", timeout.toMillis()));
-    }
-
     void createTopic(String name, int partitions) {
         get(admin.createTopics(List.of(new NewTopic(name, partitions, (short) 1)))
                 .all());
@@ -129,7 +124,7 @@ final class OffsetsFixture implements AutoCloseable {
         transaction
                 .sendOffsetsToTransaction(offsets(offset, partitions), group())
                 .orElseThrow();
-        transaction.commit().orElseThrow();
+        retry(transaction::commit).orElseThrow();
         awaitMarkers(admin, "id");
         for (TopicPartition partition : partitions) {
             assertThat(committed(partition)).isEqualTo(offset);
@@ -152,8 +147,8 @@ final class OffsetsFixture implements AutoCloseable {
 
     /** Checks that the transaction can only be aborted, and that the producer can then commit another transaction. */
     void assertAbortKeepsProducerUsable(Transaction<String, String> transaction) {
-        assertThat(transaction.commit().isSuccess()).as("commit").isFalse();
-        assertThat(transaction.abort().isSuccess()).as("abort").isTrue();
+        assertThat(retry(transaction::commit).isSuccess()).as("commit").isFalse();
+        assertThat(retry(transaction::abort).isSuccess()).as("abort").isTrue();
         createTopic("next", 1);
         commit(77, new TopicPartition("next", 0));
     }
