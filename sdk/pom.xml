@@ -135,7 +135,7 @@
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-observation-test</artifactId>
-      <version>${micrometer.version}</version>
+      <version>1.17.3</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -37,7 +37,7 @@ public final class Main {
                 out.print(Arguments.usage());
                 return 0;
             }
-            rows = Rows.read(arguments.input());
+            rows = Rows.read(arguments.input(), arguments.encoding());
         } catch (IllegalArgumentException e) {
             err.println(e.getMessage());
             err.println("See --help for all options.");

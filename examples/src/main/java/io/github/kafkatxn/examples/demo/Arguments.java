@@ -1,5 +1,7 @@
 package io.github.kafkatxn.examples.demo;
 
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -48,11 +50,17 @@ public final class Arguments {
     @Option(
             names = "--input",
             paramLabel = "FILE",
-            description =
-                    "the rows to process, in UTF-8 or Windows-1252: a .csv file with column names in its first line, or"
-                            + " any other text with one row a line. Commas, semicolons, tabs or bars may separate the fields."
-                            + " The demo reads the rows again and again. Default: 10,000 wildlife strike reports (FAA)")
+            description = "the rows to process: a .csv file with column names in its first line, or"
+                    + " any other text with one row a line. Commas, semicolons, tabs or bars may separate the fields."
+                    + " The demo reads the rows again and again. Default: 10,000 wildlife strike reports (FAA)")
     private @Nullable Path input;
+
+    @Option(
+            names = "--encoding",
+            paramLabel = "NAME",
+            description = "the encoding of --input, such as windows-1252, unless the file begins with a byte order"
+                    + " mark. Default UTF-8")
+    private Charset encoding = StandardCharsets.UTF_8;
 
     @Option(
             names = "--rate",
@@ -117,6 +125,7 @@ public final class Arguments {
                     .setExpandAtFiles(false)
                     .setOverwrittenOptionsAllowed(true)
                     .registerConverter(Kafka.class, Arguments::parseKafka)
+                    .registerConverter(Charset.class, Arguments::parseEncoding)
                     .parseArgs(args));
         } catch (ParameterException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
@@ -132,6 +141,7 @@ public final class Arguments {
                     "unknown argument " + application);
         }
         require(!onlyTour() || help || given.matchedOptions().isEmpty(), "kips takes no options");
+        require(input != null || !given.hasMatchedOption("--encoding"), "--encoding needs --input");
         requireRange("--rate", rate, 100, 100_000);
         requireRange("--seconds", seconds, 0, 600);
         requireRange("--brokers", brokers, 1, 3);
@@ -164,6 +174,14 @@ public final class Arguments {
         };
     }
 
+    private static Charset parseEncoding(String name) {
+        try {
+            return Charset.forName(name);
+        } catch (IllegalArgumentException e) {
+            throw new TypeConversionException(name + " must be the name of an encoding, such as windows-1252");
+        }
+    }
+
     private static void requireRange(String option, int value, int from, int to) {
         require(value >= from && value <= to, option + " " + value + " must be a number from " + from + " to " + to);
     }
@@ -192,6 +210,11 @@ public final class Arguments {
     /** {@return the file with the rows, if one was given} */
     public Optional<Path> input() {
         return Optional.ofNullable(input);
+    }
+
+    /** {@return the encoding of the {@link #input()}} */
+    public Charset encoding() {
+        return encoding;
     }
 
     Mode mode() {

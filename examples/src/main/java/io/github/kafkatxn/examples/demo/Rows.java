@@ -1,13 +1,12 @@
 package io.github.kafkatxn.examples.demo;
 
-import com.glaforge.i18n.io.SmartEncodingInputStream;
-import java.io.ByteArrayInputStream;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -16,6 +15,9 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.apache.commons.io.ByteOrderMark;
+import org.apache.commons.io.Charsets;
+import org.apache.commons.io.input.BOMInputStream;
 
 /**
  * The input of the demo.
@@ -25,7 +27,6 @@ import java.util.function.Predicate;
  */
 public record Rows(List<String> columns, List<String> lines) {
     private static final String BUNDLED = "/io/github/kafkatxn/examples/wildlife-strikes.csv";
-    private static final Charset WINDOWS_1252 = Charset.forName("windows-1252");
 
     /** Copies the lists. */
     public Rows {
@@ -33,22 +34,28 @@ public record Rows(List<String> columns, List<String> lines) {
         lines = List.copyOf(lines);
     }
 
+    /** Like {@link #read(Optional, Charset)}, for UTF-8. */
+    static Rows read(Optional<Path> input) {
+        return read(input, UTF_8);
+    }
+
     /**
      * Reads a file, or the rows that belong to this example. Skips blank lines.
      *
      * @param input a CSV or text file
+     * @param encoding applies unless the file begins with a byte order mark
      * @return at least one row
      * @throws IllegalArgumentException if the file cannot be read, is unclear, or has no rows
      */
-    public static Rows read(Optional<Path> input) {
+    public static Rows read(Optional<Path> input, Charset encoding) {
         String name = input.map(Path::toString).orElse(BUNDLED);
         Rows rows;
         try (InputStream file = input.isPresent()
                 ? Files.newInputStream(input.get())
                 : Objects.requireNonNull(Rows.class.getResourceAsStream(BUNDLED), BUNDLED)) {
-            rows = parse(name, decode(file.readAllBytes()).lines().toList());
+            rows = parse(name, decode(file, encoding).lines().toList());
         } catch (IOException | IllegalArgumentException e) {
-            throw unreadable(name, e);
+            throw unreadable(name, encoding, e);
         }
         if (rows.lines().isEmpty()) {
             throw new IllegalArgumentException("--input " + name + " has no rows");
@@ -64,38 +71,33 @@ public record Rows(List<String> columns, List<String> lines) {
                         lines.stream().filter(Predicate.not(String::isBlank)).toList());
     }
 
-    /** Reads UTF-8, UTF-16 after its byte order mark, or Windows-1252, in which Excel saves CSV files by default. */
-    private static String decode(byte[] bytes) throws IOException {
-        // The library examines its buffer except for the last six bytes.
-        var in = new SmartEncodingInputStream(new ByteArrayInputStream(bytes), bytes.length + 6, WINDOWS_1252, false);
-        // A new decoder rejects wrong bytes. The library's reader would replace them silently.
-        String text = in.getEncoding()
-                .newDecoder()
-                .decode(ByteBuffer.wrap(in.readAllBytes()))
-                .toString();
-        // UTF-16 without a byte order mark has a zero in its first two bytes.
-        if (text.lastIndexOf('\0', 1) >= 0 || (in.getEncoding().equals(WINDOWS_1252) && isBinaryOrDamaged(bytes))) {
-            throw new CharacterCodingException();
+    /** The bytes of a file do not show its code page, so a guess would garble letters. */
+    private static String decode(InputStream file, Charset encoding) throws IOException {
+        try (var in = BOMInputStream.builder()
+                .setInputStream(file)
+                .setByteOrderMarks(ByteOrderMark.UTF_8, ByteOrderMark.UTF_16LE, ByteOrderMark.UTF_16BE)
+                .get()) {
+            String text = Charsets.toCharset(in.getBOMCharsetName(), encoding)
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(in.readAllBytes()))
+                    .toString();
+            // UTF-16 without a mark can be valid UTF-8, but it has zeros.
+            if (text.contains("\0")) {
+                throw new CharacterCodingException();
+            }
+            return text;
         }
-        return text;
     }
 
-    /** In Windows-1252, almost no letter above ASCII is valid UTF-8. If most are valid, the file is damaged UTF-8. */
-    private static boolean isBinaryOrDamaged(byte[] bytes) {
-        String utf8 = new String(bytes, StandardCharsets.UTF_8);
-        long invalid = utf8.chars().filter(c -> c == '\uFFFD').count();
-        return utf8.contains("\0")
-                || 2 * invalid <= utf8.chars().filter(c -> c > 127).count();
-    }
-
-    private static IllegalArgumentException unreadable(String name, Exception cause) {
+    private static IllegalArgumentException unreadable(String name, Charset encoding, Exception cause) {
         String reason = String.valueOf(cause.getMessage());
         if (cause instanceof NoSuchFileException) {
             reason = "the file does not exist";
         } else if (Files.isDirectory(Path.of(name))) {
             reason = "it is a directory";
         } else if (cause instanceof CharacterCodingException) {
-            reason = "it is not text in UTF-8 or Windows-1252. Save it as CSV with UTF-8";
+            reason = "it is not text in " + encoding + ". Save it as UTF-8, or name its encoding, as in --encoding"
+                    + " windows-1252";
         }
         return new IllegalArgumentException("--input " + name + " cannot be read: " + reason, cause);
     }

@@ -66,6 +66,15 @@ class ArgumentsTest {
     }
 
     @Test
+    void anInputMayHaveAnEncoding() {
+        assertThat(Arguments.parse("--input=a.csv").encoding()).hasToString("UTF-8");
+        assertThat(Arguments.parse("--input=a.csv", "--encoding=cp1250").encoding())
+                .hasToString("windows-1250");
+        rejected("'--encoding': ANSI must be the name of an encoding", "--input=a.csv", "--encoding=ANSI");
+        rejected("--encoding needs --input", "--encoding=UTF-8");
+    }
+
+    @Test
     void aValueMayFollowAnEqualsSign() {
         Arguments arguments = Arguments.parse("--kafka=apache", "--seconds=50", "--input=a=b.csv");
         assertThat(arguments.kafka()).isEqualTo(Arguments.Kafka.APACHE);

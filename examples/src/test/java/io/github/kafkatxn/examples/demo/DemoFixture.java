@@ -25,7 +25,7 @@ abstract class DemoFixture {
         Arguments arguments = Arguments.parse(
                 Stream.concat(Stream.of(args), Stream.of("--rate=100")).toArray(String[]::new));
         PrintStream print = new PrintStream(out, true, StandardCharsets.UTF_8);
-        int status = new Demo(arguments, Rows.read(arguments.input()), print, print).run();
+        int status = new Demo(arguments, Rows.read(arguments.input(), arguments.encoding()), print, print).run();
         String printed = out.toString(StandardCharsets.UTF_8);
         assertThat(status).as(printed).isZero();
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -110,27 +111,36 @@ class RowsTest {
                 .withMessageContaining("in.csv has no rows");
     }
 
-    /** A statistical detector takes some of these for Greek, Hebrew or Thai, or looks only at the start of the file. */
+    /** The same bytes are other letters in another code page. The only special letter is at the end of a long file. */
     @ParameterizedTest
-    @ValueSource(strings = {"Müller", "5 €", "Größe", "äöü", "§x9", "Tromsø", "é"})
-    void utf8AndWindows1252KeepTheirLetters(String last) throws IOException {
-        for (Charset charset : List.of(StandardCharsets.UTF_8, Charset.forName("windows-1252"))) {
-            Path file = Files.writeString(
-                    folder.resolve("in.csv"),
-                    "id;text\r\n" + "1;the first rows\r\n".repeat(1000) + "2;" + last,
-                    charset);
-            assertThat(Rows.read(Optional.of(file)).lines()).endsWith("2," + last);
-        }
+    @CsvSource({"windows-1252, Müller", "windows-1252, 5 €", "windows-1250, Łódź", "windows-1251, Привет", "UTF-16LE, é"
+    })
+    void anotherEncodingIsRejectedUntilTheUserNamesIt(Charset encoding, String last) throws IOException {
+        String content = "id;text\r\n" + "1;the first rows\r\n".repeat(1000) + "2;" + last;
+        assertThat(read("in.csv", content).lines()).endsWith("2," + last);
+        Optional<Path> file = Optional.of(Files.writeString(folder.resolve("in.csv"), content, encoding));
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Rows.read(file))
+                .withMessageContainingAll("it is not text in UTF-8", "--encoding");
+        assertThat(Rows.read(file, encoding).lines()).endsWith("2," + last);
     }
 
-    /** Damaged UTF-8, the same after a byte order mark, a workbook, and a byte that Windows-1252 does not have. */
+    @Test
+    void aByteOrderMarkOverridesTheNamedEncoding() throws IOException {
+        Path file = Files.writeString(folder.resolve("in.txt"), "\uFEFF5 €");
+        assertThat(Rows.read(Optional.of(file), Charset.forName("windows-1252")).lines())
+                .containsExactly("5 €");
+    }
+
+    /** Damaged UTF-8, the same after a byte order mark, a workbook, and Russian in UTF-16 without a mark. */
     @ParameterizedTest
-    @ValueSource(strings = {"c3bc20c3a420ff", "efbbbf61ff20ff", "504b03041400ff", "6181"})
+    @ValueSource(strings = {"c3bc20c3a420ff", "efbbbf61ff20ff", "504b03041400ff", "1f0440040a00"})
     void aFileThatIsNoTextIsRejected(String hex) throws IOException {
         Path file = Files.write(folder.resolve("in.txt"), HexFormat.of().parseHex(hex));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Rows.read(Optional.of(file)))
-                .withMessageContaining("it is not text in UTF-8 or Windows-1252");
+                .withMessageContaining("it is not text in UTF-8");
     }
 
     @ParameterizedTest
@@ -159,7 +169,7 @@ class RowsTest {
         Path file = Files.write(folder.resolve("in.txt"), Arrays.copyOf(whole, whole.length - 1));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Rows.read(Optional.of(file)))
-                .withMessageContaining("it is not text in UTF-8 or Windows-1252");
+                .withMessageContaining("it is not text in UTF-8");
     }
 
     @Test

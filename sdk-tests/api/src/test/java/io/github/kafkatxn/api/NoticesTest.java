@@ -34,7 +34,7 @@ class NoticesTest {
             entry("libsnappyjava", "Snappy"),
             entry("snappyjava", "Snappy"),
             entry("io/github/resilience4j/", "resilience4j"),
-            entry("com/glaforge/", "guessencoding"),
+            entry("commons/io/", "Commons IO"),
             entry("jspecify/", "jspecify"),
             entry("picocli/", "picocli"),
             entry("slf4j/", "slf4j"));

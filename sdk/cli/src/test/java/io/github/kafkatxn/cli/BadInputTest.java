@@ -72,7 +72,14 @@ class BadInputTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"UTF-8,true", "UTF-8,false", "UTF-16LE,true", "UTF-16BE,true", "ISO-8859-1,false"})
+    @CsvSource({"windows-1252", "windows-1251", "UTF-16LE"})
+    void aFileInAnotherEncodingIsRefused(Charset charset) throws IOException {
+        Path file = Files.writeString(folder.resolve("a"), "ssl.key.password=5 €", charset);
+        Run.of("status --command-config " + file + flags).fails(Exit.FAILED, "Save it as UTF-8");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"UTF-8,true", "UTF-8,false", "UTF-16LE,true", "UTF-16BE,true"})
     void aFileAsEditorsSaveIt(Charset charset, boolean byteOrderMark) throws IOException {
         String text = "security.protocol = SASL_SSL \r\n# login\r\nsasl.jaas.config=" + MODULE
                 + " required \\ \r\n  username=\"a\" password=\"Zoë\";\r\n";
