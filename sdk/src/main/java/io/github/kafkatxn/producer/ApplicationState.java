@@ -5,8 +5,9 @@ import io.github.kafkatxn.producer.internal.poll.OffsetHistory;
 import io.github.kafkatxn.producer.internal.poll.PolledConsumers;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnResult;
-import io.github.kafkatxn.result.internal.Advice;
+import io.github.kafkatxn.result.internal.ErrorBuilder;
 import io.github.kafkatxn.result.internal.ErrorLink;
+import io.github.kafkatxn.result.internal.Reader;
 
 /**
  * The state of the application that a producer keeps when it replaces its client. It also fits errors to the
@@ -44,14 +45,21 @@ final class ApplicationState {
     }
 
     TxnError fit(TxnError error) {
-        TxnError linked = ErrorLink.of(error) == null ? unread(error) : error;
-        if (!polls && !offsets && !acknowledgements) {
-            return Advice.withoutConsumer(linked, checkpoints.hasAsked());
+        return ErrorBuilder.forReader(ErrorLink.of(error) == null ? unread(error) : error, reader());
+    }
+
+    /** Earlier transactions count too, because this one can have failed before its input. */
+    private Reader reader() {
+        if (acknowledgements) {
+            return offsets || polls ? Reader.ANY_INPUT : Reader.ACKNOWLEDGEMENTS;
         }
-        if (polls && !offsets && !acknowledgements) {
-            return Advice.forPoll(linked);
+        if (offsets) {
+            return Reader.OWN_OFFSETS;
         }
-        return acknowledgements && !offsets && !polls ? Advice.forShareGroup(linked) : linked;
+        if (polls) {
+            return Reader.POLL;
+        }
+        return checkpoints.hasAsked() ? Reader.CHECKPOINT : Reader.NO_INPUT;
     }
 
     <T> TxnResult<T> fit(TxnResult<T> result) {

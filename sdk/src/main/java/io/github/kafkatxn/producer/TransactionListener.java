@@ -106,4 +106,12 @@ public interface TransactionListener {
      * @param cause why the last attempt failed
      */
     default void onRetry(String transactionalId, Operation operation, Throwable cause) {}
+
+    /**
+     * {@link TransactionalProducer#recreate()} has replaced the client of the producer. The thread of that call calls
+     * this method.
+     *
+     * @param transactionalId the producer's id
+     */
+    default void onRecreate(String transactionalId) {}
 }

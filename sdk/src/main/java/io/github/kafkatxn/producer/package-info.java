@@ -13,11 +13,11 @@
  * }
  * }</pre>
  *
- * <p>Start at {@link io.github.kafkatxn.producer.TransactionalProducer}. Its transactions also take offsets and share
- * acknowledgements. After a failed transaction, {@link io.github.kafkatxn.producer.Consumers#rewind} seeks your
- * consumer back. To write from many threads, take a {@link io.github.kafkatxn.producer.TransactionPool}. Both take
- * {@link io.github.kafkatxn.producer.ProducerSettings}. For a loop that recovers by itself, see the package
- * {@code io.github.kafkatxn.loop}.
+ * <p>Start at {@link io.github.kafkatxn.producer.TransactionalProducer}. Its transactions also take share
+ * acknowledgements. {@link io.github.kafkatxn.producer.Transaction#poll} reads a consumer, adds the offsets, and
+ * returns the records of a failed transaction again. To write from many threads, take a
+ * {@link io.github.kafkatxn.producer.TransactionPool}. Both take {@link io.github.kafkatxn.producer.ProducerSettings}.
+ * For a loop that recovers by itself, see the package {@code io.github.kafkatxn.loop}.
  */
 @NullMarked
 package io.github.kafkatxn.producer;

@@ -58,10 +58,11 @@ class ErrorClassifierInTransactionTest {
     static Stream<ClassifierRow> send() {
         return Stream.of(
                 row(SEND, new TimeoutException("expired"), USABLE, ABORTABLE, ABORT_AND_REPLAY)
-                        .withMessage("abort the transaction, seek the assigned partitions to their committed offsets"
-                                + " (if a partition has none, seek to the first record that you have read) or, with a share"
-                                + " consumer, process the same records again (call takeBack of the share consumer first if you have taken"
-                                + " their acknowledgements), and continue with this producer."),
+                        .withMessage(
+                                "abort the transaction, and seek the assigned partitions to their committed offsets"
+                                        + " (if a partition has none, seek to the first record that you have read) or, with a share"
+                                        + " consumer, process the same records again (call takeBack of the share consumer first if you have taken"
+                                        + " their acknowledgements). Consumers.rewind does the seek."),
                 row(SEND, Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(SEND, Errors.CORRUPT_MESSAGE, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(SEND, Errors.UNKNOWN_TOPIC_OR_PARTITION, USABLE, ABORTABLE, ABORT_AND_REPLAY),
@@ -80,7 +81,7 @@ class ErrorClassifierInTransactionTest {
                 row(SEND, Errors.INVALID_PRODUCER_EPOCH, ABORTED, APPLICATION_RECOVERABLE, ABORT_AND_REPLAY),
                 row(SEND, Errors.INVALID_PRODUCER_EPOCH, UNUSABLE, APPLICATION_RECOVERABLE, RECREATE)
                         .withMessage(
-                                "create one with the same transactional.id, and continue at the committed offsets (if"),
+                                "call recreate(), and seek the assigned partitions to their committed offsets (if"),
                 row(SEND, Errors.PRODUCER_FENCED, USABLE, APPLICATION_RECOVERABLE, RECREATE)
                         .withMessage("another running producer with the same transactional.id"),
                 row(SEND, Errors.INVALID_PRODUCER_ID_MAPPING, USABLE, APPLICATION_RECOVERABLE, RECREATE),
@@ -172,10 +173,10 @@ class ErrorClassifierInTransactionTest {
         return Stream.of(
                 row(call, Errors.INVALID_RECORD_STATE, USABLE, ABORTABLE, ABORT_AND_REPLAY)
                         .withMessage(
-                                "abort the transaction, call takeBack of the share consumer, acknowledge the records with RELEASE"),
+                                "abort the transaction, and call takeBack of the share consumer. Then acknowledge the records with RELEASE"),
                 row(call, Errors.STALE_MEMBER_EPOCH, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(call, Errors.UNKNOWN_MEMBER_ID, USABLE, APPLICATION_RECOVERABLE, ABORT_AND_REPLAY)
-                        .withMessage("acknowledge the records with RELEASE, poll"),
+                        .withMessage("acknowledge the records with RELEASE, and poll"),
                 row(call, Errors.INVALID_PRODUCER_EPOCH, USABLE, APPLICATION_RECOVERABLE, RECREATE),
                 row(call, Errors.NOT_LEADER_OR_FOLLOWER, USABLE, ABORTABLE, ABORT_AND_REPLAY),
                 row(call, Errors.UNSUPPORTED_VERSION, USABLE, INVALID_CONFIGURATION, STOP)

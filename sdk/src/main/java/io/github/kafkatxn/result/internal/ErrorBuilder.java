@@ -1,33 +1,65 @@
 package io.github.kafkatxn.result.internal;
 
 import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.ErrorCategory;
+import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.internal.Wording.Summary;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 
-/** Builds a changed copy of an error, for callers that know more than the classifier. Not thread-safe. */
+/** Builds an error, or a copy with other facts, and writes its texts from those facts. Not thread-safe. */
 public final class ErrorBuilder {
-    private final TxnError original;
+    private final Operation operation;
+    private final ErrorCategory category;
     private Action action;
     private Throwable cause;
-    private Map<TopicPartition, Throwable> partitions;
+    private Map<TopicPartition, Throwable> partitions = Map.of();
     private boolean inDoubt;
-    private String description;
-    private String nextStep;
+    private boolean recordLevel;
 
-    private ErrorBuilder(TxnError original) {
-        this.original = original;
-        this.action = original.action();
-        this.cause = original.cause();
-        this.partitions = original.partitions();
-        this.inDoubt = original.inDoubt();
-        this.description = original.description();
-        this.nextStep = original.nextStep();
+    private String call;
+    private Throwable decisive;
+    private Summary summary;
+    private final List<String> details = new ArrayList<>();
+    private Function<Advice, String> step = Advice::usual;
+    private Reader reader = Reader.ANY_INPUT;
+    private @Nullable ErrorLink link;
+
+    private ErrorBuilder(Operation operation, ErrorCategory category, Action action, Throwable cause) {
+        this.operation = operation;
+        this.category = category;
+        this.action = action;
+        this.cause = cause;
+        this.call = operation.toString();
+        this.decisive = cause;
+        this.summary = (name, doubt) -> ErrorText.description(name, operation, cause, category, action, doubt);
     }
 
-    /** {@return a builder with the components of an error} */
+    /** {@return a builder for an error that describes its cause, and has the usual step for its action} */
+    public static ErrorBuilder of(Operation operation, ErrorCategory category, Action action, Throwable cause) {
+        return new ErrorBuilder(operation, category, action, cause);
+    }
+
+    /** {@return a builder with the facts of an error} */
     public static ErrorBuilder from(TxnError error) {
-        return new ErrorBuilder(error);
+        ErrorBuilder builder = of(error.operation(), error.category(), error.action(), error.cause());
+        builder.partitions = error.partitions();
+        builder.inDoubt = error.inDoubt();
+        builder.recordLevel = error.recordLevel();
+        Wording wording = Wording.of(error);
+        builder.call = wording.call();
+        builder.decisive = wording.decisive();
+        builder.summary = wording.summary();
+        builder.details.addAll(wording.details());
+        builder.step = wording.step();
+        builder.reader = wording.reader();
+        builder.link = wording.link();
+        return builder;
     }
 
     /** {@return a copy of an error with more sentences at the end of its description} */
@@ -35,38 +67,29 @@ public final class ErrorBuilder {
         return from(error).detail(detail).build();
     }
 
-    /**
-     * {@return an error that is no longer in doubt, because the transaction was not committed} Its texts are written
-     * again. The details that followed the description of the classifier stay.
-     */
-    public static TxnError notCommitted(TxnError error) {
-        if (!error.inDoubt()) {
-            return error;
-        }
-        String before = describe(error, true);
-        String details =
-                error.description().startsWith(before) ? error.description().substring(before.length()) : "";
+    /** {@return a copy of an error with the next step for this reader} An error with a fixed step keeps it. */
+    public static TxnError forReader(TxnError error, Reader reader) {
         ErrorBuilder builder = from(error);
-        builder.inDoubt = false;
-        builder.description = describe(error, false) + details;
-        Advice.behind(error)
-                .ifPresent(advice -> builder.nextStep(advice.withDoubt(false).text(Advice.Caller.PRODUCER)));
+        builder.reader = reader;
         return builder.build();
+    }
+
+    /** {@return an error that is no longer in doubt, because the transaction was not committed} */
+    public static TxnError notCommitted(TxnError error) {
+        return error.inDoubt() ? from(error).inDoubt(false).build() : error;
     }
 
     /** {@return the error of an init with the action {@code RETRY_CALL}} Its caller replaces the client itself. */
     public static TxnError repeatable(TxnError error) {
-        ErrorBuilder builder = from(error);
-        builder.action = Action.RETRY_CALL;
-        Advice advice = new Advice(error.operation(), error.cause(), builder.action, false, false);
-        return builder.nextStep(advice.text(Advice.Caller.PRODUCER)).build();
+        return from(error).action(Action.RETRY_CALL).nextStep(Advice::usual).build();
     }
 
-    private static String describe(TxnError error, boolean inDoubt) {
-        return ErrorText.description(error.operation(), error.cause(), error.category(), error.action(), inDoubt);
+    public ErrorBuilder action(Action action) {
+        this.action = action;
+        return this;
     }
 
-    /** Replaces the cause. */
+    /** Replaces the cause. The texts still follow the exception that has decided the action. */
     public ErrorBuilder cause(Throwable cause) {
         this.cause = cause;
         return this;
@@ -78,46 +101,70 @@ public final class ErrorBuilder {
         return this;
     }
 
-    /** Sets whether the transaction may have been committed. Only for an error that is not in doubt yet. */
+    /** Sets whether the transaction may have been committed. */
     public ErrorBuilder inDoubt(boolean inDoubt) {
         this.inDoubt = inDoubt;
-        return inDoubt ? detail(ErrorText.DOUBT) : this;
+        return this;
+    }
+
+    public ErrorBuilder recordLevel(boolean recordLevel) {
+        this.recordLevel = recordLevel;
+        return this;
+    }
+
+    /** Lets the texts name this call in place of the operation. */
+    public ErrorBuilder callName(String name) {
+        call = name;
+        return this;
+    }
+
+    /** Replaces the whole description with a text that the name of the call begins, such as "refused: ...". */
+    public ErrorBuilder problem(String problem) {
+        return description(name -> name + " " + problem);
+    }
+
+    /** Replaces the whole description. */
+    public ErrorBuilder description(String text) {
+        return description(name -> text);
+    }
+
+    private ErrorBuilder description(Function<String, String> ofCall) {
+        summary = (name, doubt) -> ErrorText.withDoubt(ofCall.apply(name), doubt);
+        details.clear();
+        return this;
     }
 
     /** Adds sentences at the end of the description. */
     public ErrorBuilder detail(String detail) {
-        description = ErrorText.withDetail(description, detail);
+        details.add(detail);
         return this;
     }
 
-    /**
-     * Lets the description name this call in place of the operation. The description must be that of the classifier.
-     */
-    public ErrorBuilder callName(String name) {
-        description =
-                name + description.substring(original.operation().toString().length());
-        return this;
-    }
-
-    /** Replaces the next step. */
+    /** Replaces the next step with one that is right for each reader. */
     public ErrorBuilder nextStep(String nextStep) {
-        this.nextStep = nextStep;
+        return nextStep(advice -> nextStep);
+    }
+
+    /** Replaces the next step with one that depends on the reader. */
+    public ErrorBuilder nextStep(Function<Advice, String> nextStep) {
+        step = nextStep;
         return this;
     }
 
-    /** {@return the changed error} */
+    ErrorBuilder link(ErrorLink link) {
+        this.link = link;
+        return this;
+    }
+
     public TxnError build() {
+        String description = summary.text(call, inDoubt);
+        for (String detail : details) {
+            description = ErrorText.withDetail(description, detail);
+        }
+        String nextStep =
+                step.apply(new Advice(operation, call, decisive, cause, action, inDoubt, recordLevel, reader));
         TxnError error = new TxnError(
-                original.operation(),
-                original.category(),
-                action,
-                cause,
-                partitions,
-                inDoubt,
-                original.recordLevel(),
-                description,
-                nextStep);
-        ErrorLink link = ErrorLink.of(original);
-        return link == null ? error : link.attachTo(error);
+                operation, category, action, cause, partitions, inDoubt, recordLevel, description, nextStep);
+        return new Wording(call, decisive, summary, List.copyOf(details), step, reader, link).attachTo(error);
     }
 }

@@ -14,10 +14,10 @@ public final class ErrorText {
 
     private ErrorText() {}
 
-    public static String description(
-            Operation operation, Throwable cause, ErrorCategory category, Action action, boolean inDoubt) {
+    static String description(
+            String call, Operation operation, Throwable cause, ErrorCategory category, Action action, boolean inDoubt) {
         StringBuilder text = new StringBuilder();
-        text.append(operation).append(" failed (").append(category).append("): ");
+        text.append(call).append(" failed (").append(category).append("): ");
         describe(text, cause);
         if (operation == Operation.INIT) {
             // The constructor of the client wraps a reason such as a wrong password several times.
@@ -48,6 +48,10 @@ public final class ErrorText {
     /** {@return a description with more sentences at its end} */
     public static String withDetail(String description, String detail) {
         return description + (description.endsWith(".") ? " " : ". ") + detail;
+    }
+
+    static String withDoubt(String description, boolean inDoubt) {
+        return inDoubt ? withDetail(description, DOUBT) : description;
     }
 
     /** Appends the class and message of an exception and of its cause. */

@@ -12,8 +12,8 @@ import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
-import io.github.kafkatxn.result.internal.Advice;
 import io.github.kafkatxn.result.internal.ErrorBuilder;
+import io.github.kafkatxn.result.internal.Reader;
 import io.github.kafkatxn.share.internal.consumer.ShareConsumerSettings;
 import java.time.Duration;
 import java.util.Optional;
@@ -100,7 +100,7 @@ public final class ShareCapability {
                     .nextStep(
                             error.action() == Action.RETRY_CALL
                                     ? "call createStrict again. TxnResult.repeat does that."
-                                    : Advice.forCaller(error, Advice.Caller.PROCESSOR)
+                                    : ErrorBuilder.forReader(error, Reader.PROCESSOR)
                                             .nextStep())
                     .build());
         }

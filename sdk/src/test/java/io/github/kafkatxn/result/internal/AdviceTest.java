@@ -8,7 +8,6 @@ import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.RecreatedTopicException;
 import io.github.kafkatxn.result.TxnError;
-import io.github.kafkatxn.result.internal.Advice.Caller;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -34,30 +33,77 @@ class AdviceTest {
 
     @ParameterizedTest
     @EnumSource(names = {"POOL", "PROCESSOR"})
-    void aCallerWithoutAProducerOnlyLearnsWhatToChange(Caller caller) {
-        assertThat(nextStep(error(Operation.SEND, expired()), caller)).isEqualTo(CREDENTIALS);
-        assertThat(nextStep(error(Operation.COMMIT, expired()), caller)).isEqualTo(CREDENTIALS);
+    void aCallerWithoutAProducerOnlyLearnsWhatToChange(Reader reader) {
+        assertThat(nextStep(error(Operation.SEND, expired()), reader)).isEqualTo(CREDENTIALS);
+        assertThat(nextStep(error(Operation.COMMIT, expired()), reader)).isEqualTo(CREDENTIALS);
     }
 
     @Test
     void theCallerOfAProducerLearnsThatANewOneReadsRenewedFiles() {
-        assertThat(nextStep(error(Operation.SEND, expired()), Caller.PRODUCER))
+        assertThat(nextStep(error(Operation.SEND, expired()), Reader.ANY_INPUT))
                 .endsWith(CREDENTIALS + " Only a new producer reads renewed files, such as a key store.");
     }
 
     @Test
     void theCallerOfAPoolMayChangeARejectedRecord() {
-        assertThat(nextStep(error(Operation.SEND, new RecordTooLargeException("large")), Caller.POOL))
+        assertThat(nextStep(error(Operation.SEND, new RecordTooLargeException("large")), Reader.POOL))
                 .startsWith("change the record, or the limits")
                 .endsWith(" before trying again.");
-        assertThat(nextStep(error(Operation.SEND, new InvalidRecordException("no key")), Caller.POOL))
+        assertThat(nextStep(error(Operation.SEND, new InvalidRecordException("no key")), Reader.POOL))
                 .startsWith("change the key of the record");
     }
 
     @Test
     void theCallerOfRecreateRepeatsThatCall() {
-        assertThat(nextStep(error(Operation.INIT, new TimeoutException("late")), Caller.RECREATE))
-                .isEqualTo("call recreate again. TxnResult.repeat does that.");
+        TxnError error = ErrorBuilder.from(error(Operation.INIT, new TimeoutException("late")))
+                .callName("recreate")
+                .build();
+
+        assertThat(error.description()).startsWith("recreate failed");
+        assertThat(error.nextStep()).isEqualTo("call recreate again. TxnResult.repeat does that.");
+    }
+
+    static Stream<Arguments> callsOfReaders() {
+        return Stream.of(
+                arguments(Reader.NO_INPUT, "again", List.of("seek", "rewind", "takeBack", "lastCheckpoint", ".poll")),
+                arguments(Reader.POLL, "Transaction.poll", List.of("seek", "rewind", "takeBack", "lastCheckpoint")),
+                arguments(Reader.OWN_OFFSETS, "Consumers.rewind", List.of("takeBack", "lastCheckpoint", ".poll")),
+                arguments(Reader.ACKNOWLEDGEMENTS, "takeBack", List.of("seek", "offset", "lastCheckpoint")),
+                arguments(Reader.CHECKPOINT, "lastCheckpoint", List.of("seek", "offset", "takeBack", ".poll")));
+    }
+
+    @ParameterizedTest
+    @MethodSource("callsOfReaders")
+    void aStepNamesOnlyTheCallsForTheInputOfItsReader(Reader reader, String own, List<String> foreign) {
+        for (TxnError error : List.of(
+                error(Operation.SEND, new TransactionAbortableException("")),
+                error(Operation.SEND, new ProducerFencedException("")),
+                error(Operation.COMMIT, new ProducerFencedException("")))) {
+            assertThat(nextStep(error, reader)).contains(own).doesNotContain(foreign);
+        }
+        for (TxnError doubt : List.of(
+                error(Operation.COMMIT, expired()),
+                ErrorClassifier.classify(Operation.CLOSE, new TimeoutException(""), Condition.COMPLETING))) {
+            assertThat(doubt.inDoubt()).isTrue();
+            assertThat(nextStep(doubt, reader)).doesNotContain(foreign);
+        }
+    }
+
+    @Test
+    void aReaderWithoutInputLooksForItsRecordsOnlyAfterADoubt() {
+        TxnError doubt =
+                ErrorBuilder.forReader(error(Operation.COMMIT, new ProducerFencedException("")), Reader.NO_INPUT);
+
+        assertThat(doubt.nextStep()).startsWith("call recreate(), and look for the records");
+        assertThat(ErrorBuilder.notCommitted(doubt).nextStep()).startsWith("call recreate(), and send again");
+    }
+
+    @Test
+    void aSecondReaderGetsItsStepWhateverTheFirstOneWas() {
+        TxnError error = error(Operation.SEND, new TransactionAbortableException(""));
+
+        assertThat(nextStep(ErrorBuilder.forReader(error, Reader.POLL), Reader.OWN_OFFSETS))
+                .isEqualTo(nextStep(error, Reader.OWN_OFFSETS));
     }
 
     static Stream<Arguments> calls() {
@@ -69,8 +115,8 @@ class AdviceTest {
                                 Operation.SEND_OFFSETS,
                                 new RecreatedTopicException("in", Uuid.randomUuid(), Uuid.randomUuid())),
                         "Consumers.rewind"),
-                arguments(error(Operation.COMMIT, new ProducerFencedException("")), "recreate() and Consumers.rewind"),
-                arguments(error(Operation.INIT, new ProducerFencedException("")), "is recreate()"),
+                arguments(error(Operation.COMMIT, new ProducerFencedException("")), "Consumers.rewind"),
+                arguments(error(Operation.INIT, new ProducerFencedException("")), "call recreate()"),
                 arguments(
                         error(Operation.SEND_SHARE_ACKNOWLEDGEMENTS, new InvalidRecordStateException("")),
                         "locksLost()"));
@@ -90,9 +136,9 @@ class AdviceTest {
     @MethodSource("calls")
     void onlyTheCallerOfAProducerReadsTheCallOfAnAction(TxnError error, String call) {
         assertThat(error.nextStep()).contains(call);
-        assertThat(nextStep(error, Caller.POOL)).doesNotContain(call);
-        assertThat(nextStep(error, Caller.PROCESSOR)).doesNotContain(call);
-        assertThat(Advice.forShareGroup(error).nextStep()).doesNotContain("rewind");
+        assertThat(nextStep(error, Reader.POOL)).doesNotContain(call);
+        assertThat(nextStep(error, Reader.PROCESSOR)).doesNotContain(call);
+        assertThat(nextStep(error, Reader.ACKNOWLEDGEMENTS)).doesNotContain("rewind");
     }
 
     @Test
@@ -126,7 +172,7 @@ class AdviceTest {
                 .nextStep("log in.")
                 .build();
 
-        assertThat(nextStep(own, Caller.PROCESSOR)).isEqualTo("log in.");
+        assertThat(nextStep(own, Reader.PROCESSOR)).isEqualTo("log in.");
     }
 
     @Test
@@ -135,7 +181,7 @@ class AdviceTest {
         Exception earlier = new RecordTooLargeException("large");
         earlier.addSuppressed(abort.cause());
 
-        assertThat(nextStep(ErrorBuilder.from(abort).cause(earlier).build(), Caller.PROCESSOR))
+        assertThat(nextStep(ErrorBuilder.from(abort).cause(earlier).build(), Reader.PROCESSOR))
                 .isEqualTo(CREDENTIALS);
     }
 
@@ -148,7 +194,7 @@ class AdviceTest {
 
         assertThat(known.inDoubt()).isFalse();
         assertThat(known.description()).endsWith("SaslAuthenticationException: expired. A detail.");
-        assertThat(nextStep(known, Caller.PROCESSOR)).isEqualTo(CREDENTIALS);
+        assertThat(nextStep(known, Reader.PROCESSOR)).isEqualTo(CREDENTIALS);
     }
 
     private static Exception expired() {
@@ -159,7 +205,7 @@ class AdviceTest {
         return ErrorClassifier.classify(operation, thrown, Condition.USABLE);
     }
 
-    private static String nextStep(TxnError error, Caller caller) {
-        return Advice.forCaller(error, caller).nextStep();
+    private static String nextStep(TxnError error, Reader reader) {
+        return ErrorBuilder.forReader(error, reader).nextStep();
     }
 }

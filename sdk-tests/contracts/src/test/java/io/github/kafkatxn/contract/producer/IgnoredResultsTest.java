@@ -205,29 +205,6 @@ class IgnoredResultsTest extends ProducerFixture {
     }
 
     @Test
-    void aReplacedProducerSaysToUseItsSuccessor() {
-        TransactionalProducer<String, String> producer = ready(settings());
-        TransactionalProducer<String, String> next = recreate(producer);
-
-        assertThat(List.of(producer.beginTransaction(), producer.init(), producer.partitionsFor(out)))
-                .allSatisfy(result -> {
-                    assertThat(result.action()).contains(Action.RECREATE);
-                    assertThat(error(result).nextStep()).startsWith("use the producer that recreate() has returned");
-                });
-        assertCanCommit(next);
-    }
-
-    @Test
-    void aProducerWhoseRecreateHasFailedHasNoSuccessorToUse() {
-        TransactionalProducer<String, String> producer = ready(settings());
-        cluster().faults().on(ApiKey.INIT_PRODUCER_ID).answerWith(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
-        assertThat(producer.recreate().isSuccess()).isFalse();
-
-        assertThat(error(producer.beginTransaction()).nextStep()).startsWith("create a producer");
-        assertCanCommit(recreate(producer));
-    }
-
-    @Test
     void theAdviceForAMisspeltTopicBeginsWithThatTopic() {
         TransactionalProducer<String, String> producer = withShortWaits();
         String misspelt = unique("paymnets");

@@ -107,7 +107,7 @@ public abstract class ProducerFixture extends KafkaFixture {
     }
 
     protected TransactionalProducer<String, String> recreate(TransactionalProducer<String, String> producer) {
-        return closeAfterTest(retry(producer::recreate).orElseThrow());
+        return retry(producer::recreate).orElseThrow();
     }
 
     /** Begins a transaction, sends a record and waits until the broker has appended it. */

@@ -95,7 +95,8 @@ class DeletedTopicsTest {
 
     @Test
     void theErrorNamesTheCallTimeout(ReferenceCluster cluster) {
-        try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(2), Map.of("max.block.ms", 1_000))) {
+        try (OffsetsFixture fixture =
+                new OffsetsFixture(cluster, Duration.ofSeconds(2), Map.of("max.block.ms", 1_000))) {
             fixture.deleteTopic("in");
             Transaction<String, String> transaction = fixture.begin();
             TxnError error = sendExpectingError(transaction, IN);

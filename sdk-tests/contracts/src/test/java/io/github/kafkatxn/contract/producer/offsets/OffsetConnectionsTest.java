@@ -93,8 +93,10 @@ class OffsetConnectionsTest {
     /** An abort during an outage can also end the transaction before it, if the brokers have skipped its marker. */
     @Test
     void theOffsetsOutlastAnOutageThatIsLongerThanMaxBlockMs(ReferenceCluster cluster) {
-        try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(60), Map.of("max.block.ms", 500))) {
-            FaultRule lost = cluster.faults().on(ApiKey.TXN_OFFSET_COMMIT).times(2).dropBeforeHandling();
+        try (OffsetsFixture fixture =
+                new OffsetsFixture(cluster, Duration.ofSeconds(60), Map.of("max.block.ms", 500))) {
+            FaultRule lost =
+                    cluster.faults().on(ApiKey.TXN_OFFSET_COMMIT).times(2).dropBeforeHandling();
 
             fixture.commit(5, IN);
 

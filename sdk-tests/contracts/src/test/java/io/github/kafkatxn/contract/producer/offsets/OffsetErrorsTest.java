@@ -86,8 +86,7 @@ class OffsetErrorsTest {
     /** The backoff is longer than the limit, so the deadline passes during the backoff and not during a request. */
     @Test
     void atTheDeadlineTheErrorHasTheCauseOfTheRetries(ReferenceCluster cluster) {
-        Map<String, Object> longBackoff =
-                Map.of("retry.backoff.ms", 1_500, "retry.backoff.max.ms", 1_500);
+        Map<String, Object> longBackoff = Map.of("retry.backoff.ms", 1_500, "retry.backoff.max.ms", 1_500);
         try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(1), longBackoff)) {
             cluster.faults()
                     .on(ApiKey.FIND_COORDINATOR)

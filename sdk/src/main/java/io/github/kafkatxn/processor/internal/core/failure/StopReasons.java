@@ -8,7 +8,8 @@ import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
 import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
-import io.github.kafkatxn.result.internal.Advice;
+import io.github.kafkatxn.result.internal.ErrorBuilder;
+import io.github.kafkatxn.result.internal.Reader;
 import java.util.Optional;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigException;
@@ -33,7 +34,7 @@ public final class StopReasons {
         // A ConfigException already says what to change, so no advice is added to it.
         String message = error.cause() instanceof ConfigException
                 ? error.description()
-                : Advice.forCaller(error, Advice.Caller.PROCESSOR).message();
+                : ErrorBuilder.forReader(error, Reader.PROCESSOR).message();
         return of(configuration ? Kind.CONFIGURATION : Kind.UNEXPECTED, message, error.cause());
     }
 
