@@ -35,6 +35,13 @@ final class MeterSet {
                 .register(registry));
     }
 
+    /** {@return a counter for each constant, which is the value of a tag} */
+    <E extends Enum<E>> PerConstant<E, Counter> counters(
+            Class<E> type, String tag, String name, String unit, String description) {
+        return new PerConstant<>(
+                type, constant -> counter(name, unit, description, tag, PerConstant.tagValue(constant)));
+    }
+
     Timer timer(String name, String description, String... tags) {
         return added(Timer.builder(name)
                 .description(description)

@@ -39,11 +39,12 @@ class StatusGaugesTest {
 
     @Test
     void aCallerWithItsOwnGaugesGetsNone() {
-        var before = registry.getMeters();
         metrics.ignoreStatusSources();
+        var before = registry.getMeters();
         attach("a");
 
         assertThat(registry.getMeters()).hasSameElementsAs(before);
+        assertThat(registry.find("kafka.txn.processor.state").gauges()).isEmpty();
     }
 
     @Test

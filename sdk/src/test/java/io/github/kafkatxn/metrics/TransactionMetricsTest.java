@@ -202,7 +202,39 @@ class TransactionMetricsTest {
     }
 
     @Test
-    void noEventRegistersANewMeter() {
+    void aMereProducerHasNoMeterOfAProcessor() {
+        everyOutcomeCategoryAndActionHasItsOwnCounter();
+        metrics.onRecreate("id");
+
+        assertThat(registry.getMeters())
+                .map(meter -> meter.getId().getName())
+                .doesNotContain("kafka.txn.lag", "kafka.txn.processed", "kafka.txn.dead.letters", "kafka.txn.outages");
+        assertThat(registry.get("kafka.txn.producers.recreated").counter().count())
+                .isOne();
+    }
+
+    /** A listener of the application may forward the events, so that no processor attaches itself. */
+    @Test
+    void theFirstEventOfAProcessorRegistersAllItsMetersUntilTheClose() {
+        metrics.onLag(0, 7);
+
+        assertThat(gauge("kafka.txn.lag")).isEqualTo(7);
+        assertThat(registry.get("kafka.txn.dead.letters").counter().count()).isZero();
+        metrics.close();
+        assertThat(registry.getMeters()).isEmpty();
+    }
+
+    @Test
+    void anEventAfterTheCloseRegistersNothing() {
+        metrics.close();
+        metrics.onLag(0, 7);
+
+        assertThat(registry.getMeters()).isEmpty();
+    }
+
+    @Test
+    void afterTheStartOfAProcessorNoEventRegistersANewMeter() {
+        metrics.onLag(1, 0);
         List<Meter.Id> before = registry.getMeters().stream().map(Meter::getId).toList();
 
         everyOutcomeCategoryAndActionHasItsOwnCounter();

@@ -1,0 +1,126 @@
+package io.github.kafkatxn.contract.producer;
+
+import static io.github.kafkatxn.contract.support.Calls.error;
+import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.contract.support.OnCluster;
+import io.github.kafkatxn.contract.support.ProducerFixture;
+import io.github.kafkatxn.metrics.TransactionMetrics;
+import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.TxnError;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+
+/** {@code recreate()} replaces the client of one producer object. The fixture checks that no client stays open. */
+@OnCluster(REFERENCE)
+class RecreateTest extends ProducerFixture {
+    @Test
+    void itEndsTheOpenTransactionAndReturnsTheSameProducer() {
+        String out = topic("out");
+        var producer = ready(settings());
+        var open = beginWithRecord(producer, out, "aborted");
+
+        assertThat(recreate(producer)).isSameAs(producer);
+
+        assertThat(open.commit().action()).contains(Action.RECREATE);
+        commitRecord(producer, out, "committed");
+        assertThat(cluster().records(out))
+                .singleElement()
+                .matches(record -> record.value().equals("committed"));
+    }
+
+    @Test
+    void aProgramThatClosesTheOldProducerStopsWithTheReason() {
+        var producer = ready(settings());
+        var next = recreate(producer);
+        producer.close();
+
+        TxnError error = error(next.beginTransaction());
+
+        assertThat(error.action()).isEqualTo(Action.STOP);
+        assertThat(error.message()).contains("returns the same producer", "delete that call of close()");
+        assertThat(next.recreate().action()).contains(Action.STOP);
+    }
+
+    /** It closes a client that it has not used, if its own code fails between recreate() and the next transaction. */
+    @Test
+    void aProgramThatClosesItsProducerBeforeEachRecreateContinues() {
+        var producer = ready(settings());
+        for (int i = 0; i < 2; i++) {
+            producer.close();
+            recreate(producer);
+        }
+
+        assertCanCommit(producer);
+    }
+
+    @Test
+    void aWatchdogMayCloseTheProducerDirectlyAfterRecreate() {
+        var producer = recreate(ready(settings()));
+        CompletableFuture.runAsync(producer::close).join();
+
+        assertThat(producer.beginTransaction().action()).contains(Action.RECREATE);
+        assertCanCommit(recreate(producer));
+    }
+
+    @Test
+    void whileAWatchdogRecreatesTheOwnerIsNotStopped() {
+        var producer = ready(settings());
+        var init = cluster().faults().on(ApiKey.INIT_PRODUCER_ID).hold();
+        var watchdog = CompletableFuture.supplyAsync(producer::recreate);
+        init.awaitHit();
+
+        assertThat(producer.beginTransaction().action()).contains(Action.RECREATE);
+        init.release();
+
+        assertCanCommit(recreate(producer));
+        assertThat(watchdog.join().isSuccess()).isTrue();
+    }
+
+    @Test
+    void aCloseDuringRecreateClosesTheNewClientAndTheCallCanBeRepeated() {
+        var producer = ready(settings());
+        var init = cluster().faults().on(ApiKey.INIT_PRODUCER_ID).hold();
+        var recreated = CompletableFuture.supplyAsync(producer::recreate);
+        init.awaitHit();
+
+        var unused = producer.close(Duration.ofSeconds(1));
+
+        assertThat(recreated.join().action()).contains(Action.RETRY_CALL);
+        init.release();
+        assertThat(producer.beginTransaction().action()).contains(Action.RECREATE);
+        assertCanCommit(recreate(producer));
+    }
+
+    @Test
+    void afterAFailureTheProducerAsksForRecreateAgain() {
+        var producer = ready(settings());
+        cluster().faults().on(ApiKey.INIT_PRODUCER_ID).answerWith(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+        assertThat(producer.recreate().action()).contains(Action.STOP);
+
+        assertThat(error(producer.beginTransaction()).nextStep())
+                .startsWith("call recreate()")
+                .doesNotContain("seek", "rewind", "takeBack");
+        assertCanCommit(recreate(producer));
+    }
+
+    @Test
+    void theMetersCountEachSuccess() {
+        var registry = new SimpleMeterRegistry();
+        try (var metrics = TransactionMetrics.create(registry)) {
+            var producer = ready(settings().listener(metrics));
+            cluster().faults().on(ApiKey.INIT_PRODUCER_ID).answerWith(Errors.PRODUCER_FENCED);
+
+            assertCanCommit(recreate(producer));
+
+            assertThat(registry.get("kafka.txn.producers.recreated").counter().count())
+                    .isOne();
+            assertThat(registry.find("kafka.txn.lag").meters()).isEmpty();
+        }
+    }
+}
