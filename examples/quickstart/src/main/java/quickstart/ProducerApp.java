@@ -32,9 +32,8 @@ public final class ProducerApp {
                 "enable.auto.commit", "false", // poll() refuses the defaults of these three
                 "isolation.level", "read_committed",
                 "auto.offset.reset", "earliest");
-        TransactionalProducer<String, String> producer =
-                TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new);
-        try (var consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer())) {
+        try (var consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
+                var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
             check(repeat(producer::init, running));
             consumer.subscribe(List.of("orders"));
             while (running.getAsBoolean()) {
@@ -51,13 +50,11 @@ public final class ProducerApp {
                 } catch (TxnException e) {
                     switch (e.error().action()) {
                         case ABORT_AND_REPLAY, ABORT_AND_RESET_POSITIONS -> {} // The transaction is aborted.
-                        case RECREATE -> producer = check(repeat(producer::recreate, running));
+                        case RECREATE -> check(repeat(producer::recreate, running));
                         case RETRY_CALL, STOP -> throw e; // The application stops, or needs a person.
                     }
                 }
             }
-        } finally {
-            producer.close();
         }
     }
 

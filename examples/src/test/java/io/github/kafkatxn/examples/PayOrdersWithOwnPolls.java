@@ -19,7 +19,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 @SuppressWarnings("FutureReturnValueIgnored") // If a record or the offsets fail, the commit fails.
 final class PayOrdersWithOwnPolls {
     private final KafkaConsumer<String, String> consumer;
-    private TransactionalProducer<String, String> producer;
+    private final TransactionalProducer<String, String> producer;
     volatile boolean running = true;
 
     PayOrdersWithOwnPolls(ProducerSettings settings, Map<String, Object> consumerProperties) {
@@ -33,14 +33,13 @@ final class PayOrdersWithOwnPolls {
     }
 
     void run() {
-        try (consumer) {
+        try (consumer;
+                producer) {
             consumer.subscribe(List.of("orders"));
             repeat(producer::init, () -> running).orElseThrow();
             while (running) {
                 payNextOrders();
             }
-        } finally {
-            producer.close();
         }
     }
 
@@ -59,8 +58,7 @@ final class PayOrdersWithOwnPolls {
         } catch (TxnException e) {
             switch (e.error().action()) {
                 case ABORT_AND_REPLAY, ABORT_AND_RESET_POSITIONS -> {}
-                case RECREATE ->
-                    producer = repeat(producer::recreate, () -> running).orElseThrow();
+                case RECREATE -> repeat(producer::recreate, () -> running).orElseThrow();
                 case RETRY_CALL, STOP -> throw e;
             }
             Consumers.rewind(consumer, orders, e.error(), () -> running); // Otherwise the next poll skips these orders.

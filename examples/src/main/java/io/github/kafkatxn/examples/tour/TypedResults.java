@@ -77,14 +77,12 @@ final class TypedResults {
 
             kafka.faults().on(ApiKey.PRODUCE).answerWith(Errors.INVALID_PRODUCER_ID_MAPPING);
             result = expect("ApplicationRecoverable, RECREATE", text(pay(producer, "C")));
-            try (var next = repeat(producer::recreate, () -> true).orElseThrow()) {
-                out.printf(
-                        ROW, "sending C: the id expires", result, "new producer, send C: " + success(pay(next, "C")));
+            repeat(producer::recreate, () -> true).orElseThrow();
+            out.printf(ROW, "sending C: the id expires", result, "recreate, send C: " + success(pay(producer, "C")));
 
-                kafka.faults().on(ApiKey.PRODUCE).answerWith(Errors.TOPIC_AUTHORIZATION_FAILED);
-                result = expect("InvalidConfiguration, STOP", text(pay(next, "D")));
-                out.printf(ROW, "no permission to write D", result, "none: a person must add the ACL");
-            }
+            kafka.faults().on(ApiKey.PRODUCE).answerWith(Errors.TOPIC_AUTHORIZATION_FAILED);
+            result = expect("InvalidConfiguration, STOP", text(pay(producer, "D")));
+            out.printf(ROW, "no permission to write D", result, "none: a person must add the ACL");
         }
     }
 

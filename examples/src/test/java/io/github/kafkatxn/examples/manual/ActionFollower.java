@@ -46,7 +46,7 @@ public final class ActionFollower {
     private final Function<ConsumerRecord<String, String>, ProducerRecord<String, String>> transform;
     private final Consumer<TxnError> onFailure;
     private final BooleanSupplier running;
-    private TransactionalProducer<String, String> producer;
+    private final TransactionalProducer<String, String> producer;
 
     private @Nullable Transaction<String, String> transaction;
 
@@ -183,20 +183,12 @@ public final class ActionFollower {
             TxnError error = result.error().orElseThrow();
             result = switch (error.action()) {
                 case ABORT_AND_REPLAY, ABORT_AND_RESET_POSITIONS -> call(Objects.requireNonNull(transaction)::abort);
-                case RECREATE -> recreate();
+                case RECREATE -> call(producer::recreate);
                 // While the loop runs, repeat returns RETRY_CALL only after an interrupt.
                 case RETRY_CALL, STOP -> throw new IllegalStateException(error.message(), error.cause());
             };
         }
         return true;
-    }
-
-    private TxnResult<?> recreate() {
-        var next = call(producer::recreate);
-        if (next.isSuccess()) {
-            producer = next.orElseThrow();
-        }
-        return next;
     }
 
     private <T> TxnResult<T> call(Supplier<TxnResult<T>> call) {

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The section "A bad record" of {@code producer.md}. The producer refuses a record above 1,000 bytes. */
+/** The guide {@code bad-records.md}. The producer refuses a record above 1,000 bytes. */
 @Timeout(120)
 @WithKafka
 @SuppressWarnings("FutureReturnValueIgnored") // If a record fails, the commit fails.

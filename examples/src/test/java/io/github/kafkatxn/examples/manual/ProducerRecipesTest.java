@@ -76,10 +76,7 @@ class ProducerRecipesTest {
 
             assertThat(CompletableFuture.supplyAsync(transaction::abort).join().action())
                     .contains(Action.STOP);
-            CompletableFuture.supplyAsync(producer::recreate)
-                    .join()
-                    .orElseThrow()
-                    .close();
+            CompletableFuture.supplyAsync(producer::recreate).join().orElseThrow();
 
             assertThat(transaction.commit().action()).contains(Action.RECREATE);
         }

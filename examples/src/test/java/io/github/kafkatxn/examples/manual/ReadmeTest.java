@@ -43,7 +43,7 @@ class ReadmeTest {
                     + "|Bank|BookedIds|TransferRequests|FailoverGuideTest|BankOnMySqlContract"
                     + "|LocalKafka|OrderController|PaymentsApplication|SerdesContract|SerdesGuideTest|DatabaseTest"
                     + "|AgentApplication|SecurePayment|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|JobGuideTest|Payments|PaymentsCheckTest"
-                    + "|ImportFile|Invoices|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
+                    + "|ResultSwitch|ImportFile|Invoices|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
 
     private static final StringBuilder COMPILED = new StringBuilder();
 
@@ -126,6 +126,28 @@ class ReadmeTest {
     @Test
     void theProcessorOfTheReadmeIsAWholeFileToo(@TempDir Path project) throws IOException {
         assertCompilesAlone(all(JAVA_BLOCK, ROOT.resolve("README.md")).get(1), project);
+    }
+
+    /** Java 17 has patterns in a switch as a preview, so the build cannot compile this file with the other tests. */
+    @Test
+    void theSwitchOnTheResultsCompilesWithoutADefault(@TempDir Path classes) {
+        var messages = new ByteArrayOutputStream();
+        int status = ToolProvider.getSystemJavaCompiler()
+                .run(
+                        null,
+                        messages,
+                        messages,
+                        "-proc:none",
+                        "--enable-preview",
+                        "--release",
+                        String.valueOf(Runtime.version().feature()),
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        "-d",
+                        classes.toString(),
+                        "src/test/resources/ResultSwitch.java");
+
+        assertThat(status).as(messages.toString(UTF_8)).isZero();
     }
 
     private static void assertCompilesAlone(String block, Path project) throws IOException {
