@@ -7,12 +7,15 @@ import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.NoCheckpointException;
 import io.github.kafkatxn.result.TxnException;
-import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -20,118 +23,177 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Writes each line of a file to the topic "lines", exactly once. */
 @SuppressWarnings("FutureReturnValueIgnored") // If a record fails, the commit fails.
-public final class ImportFile {
-    private static final TopicPartition CHECKPOINTS = new TopicPartition("import-checkpoints", 0);
-    private TransactionalProducer<String, String> producer;
+public record ImportFile(TransactionalProducer<String, String> producer, TopicPartition checkpoints) {
+    static final String START = "0 0";
 
     public static void main(String[] args) throws IOException {
-        if (args.length != 2) {
-            System.err.println("Arguments: BOOTSTRAP_SERVERS (--first-start | FILE)");
+        boolean complete = args.length == 3 && args[2].equals("--complete");
+        if (args.length != 2 && !complete) {
+            System.err.println("Arguments: BOOTSTRAP_SERVERS (--first-start | FILE [--complete])");
             System.exit(2);
         }
-        var application = new ImportFile(ProducerSettings.builder()
+        var settings = ProducerSettings.builder()
                 .bootstrapServers(args[0])
                 .transactionalId("import") // the same after a restart
-                .build());
-        try {
-            repeat(application.producer::init, () -> true).orElseThrow();
+                .build();
+        try (var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
+            repeat(producer::init, () -> true).orElseThrow();
+            var importer = new ImportFile(producer, new TopicPartition("import-checkpoints", 0));
             if (args[1].equals("--first-start")) {
-                application.firstStart();
+                importer.firstStart();
             } else {
-                application.run(Path.of(args[1]));
+                importer.run(() -> importer.importRest(Path.of(args[1]), complete, ""));
             }
-        } finally {
-            application.producer.close();
         }
     }
 
-    private ImportFile(ProducerSettings settings) {
-        producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new);
+    /** @param tag ends each key and each checkpoint, so that they can name the file */
+    void importRest(Path file, boolean complete, String tag) throws IOException {
+        try (var input = Files.newInputStream(file)) {
+            var lines = new Lines(input, tag);
+            String last = lastCheckpoint();
+            lines.skipTo(last);
+            System.out.println("Starting after line " + lines.count);
+            long reported = System.nanoTime();
+            for (var records = lines.next(1000, complete); !records.isEmpty(); records = lines.next(1000, complete)) {
+                commit(records, last, lines.position());
+                last = lines.position();
+                if (System.nanoTime() - reported > 1_000_000_000) {
+                    System.out.println("Imported lines: " + lines.count);
+                    reported = System.nanoTime();
+                }
+            }
+            System.out.println("Finished after line " + lines.count);
+        }
     }
 
-    /** A command of its own, so that a restart can never begin the import again. */
-    private void firstStart() {
-        var last = repeat(() -> producer.lastCheckpoint(CHECKPOINTS), () -> true);
-        if (!last.fold(checkpoint -> false, error -> error.cause() instanceof NoCheckpointException)) {
-            throw new IllegalStateException("The import already has the checkpoint " + last.orElseThrow());
-        }
+    String lastCheckpoint() {
+        return repeat(() -> producer.lastCheckpoint(checkpoints), () -> true).orElseThrow();
+    }
+
+    void commit(List<ProducerRecord<String, String>> records, String from, String next) {
         try (var transaction = producer.beginTransaction().orElseThrow()) {
-            transaction.checkpoint(null, Lines.START);
-            repeat(transaction::commit, () -> true).orElseThrow();
+            records.forEach(transaction::send);
+            transaction.checkpoint(from, next);
+            var result = repeat(transaction::commit, () -> true);
+            var refused = transaction.refusedRecord();
+            if (refused.isPresent()) {
+                String line = records.get(refused.getAsInt()).key();
+                System.out.println("Kafka refuses line " + line);
+            }
+            result.orElseThrow();
         }
-        System.out.println("Ready to import");
     }
 
-    private void run(Path file) throws IOException {
+    interface Work {
+        void continueAtCheckpoint() throws IOException;
+    }
+
+    void run(Work work) throws IOException {
         while (true) {
-            try (var reader = Files.newBufferedReader(file)) {
-                importRest(new Lines(reader));
+            try {
+                work.continueAtCheckpoint();
                 return;
             } catch (TxnException e) {
                 System.out.println(e.error().action() + ": " + e.error().message());
                 switch (e.error().action()) {
-                    case ABORT_AND_REPLAY, ABORT_AND_RESET_POSITIONS -> {} // importRest() has aborted.
-                    case RECREATE ->
-                        producer = repeat(producer::recreate, () -> true).orElseThrow();
+                    case ABORT_AND_REPLAY, ABORT_AND_RESET_POSITIONS -> {} // commit() has aborted.
+                    case RECREATE -> repeat(producer::recreate, () -> true).orElseThrow();
                     case RETRY_CALL, STOP -> throw e;
                 }
             }
         }
     }
 
-    private void importRest(Lines lines) throws IOException {
-        String last =
-                repeat(() -> producer.lastCheckpoint(CHECKPOINTS), () -> true).orElseThrow();
-        lines.skipTo(last);
-        System.out.println("Starting after line " + lines.count);
-        long reported = System.nanoTime();
-        for (var records = lines.next(1000); !records.isEmpty(); records = lines.next(1000)) {
-            try (var transaction = producer.beginTransaction().orElseThrow()) {
-                records.forEach(transaction::send);
-                transaction.checkpoint(last, lines.position());
-                repeat(transaction::commit, () -> true).orElseThrow();
-            }
-            last = lines.position();
-            if (System.nanoTime() - reported > 1_000_000_000) {
-                System.out.println("Imported lines: " + lines.count);
-                reported = System.nanoTime();
-            }
+    /** A command of its own, so that a restart can never begin the import again. */
+    void firstStart() {
+        var last = repeat(() -> producer.lastCheckpoint(checkpoints), () -> true);
+        if (!last.fold(checkpoint -> false, error -> error.cause() instanceof NoCheckpointException)) {
+            throw new IllegalStateException("The import already has the checkpoint " + last.orElseThrow());
         }
-        System.out.println("Finished after line " + lines.count);
+        try (var transaction = producer.beginTransaction().orElseThrow()) {
+            transaction.checkpoint(null, START);
+            repeat(transaction::commit, () -> true).orElseThrow();
+        }
+        System.out.println("Ready to import");
     }
 
     /** Its position is the number of lines that it has read, and their checksum. */
     private static final class Lines {
-        static final String START = "0 0";
-        private final BufferedReader reader;
+        private final InputStream input;
+        private final String tag;
         private final CRC32C checksum = new CRC32C();
+        private final ByteBuffer line = ByteBuffer.allocate(1 << 20); // Kafka's default limit for a record
+        private ByteBuffer unread = ByteBuffer.allocate(0);
+        private int previous;
         long count;
 
-        Lines(BufferedReader reader) {
-            this.reader = reader;
+        Lines(InputStream input, String tag) {
+            this.input = input;
+            this.tag = tag;
         }
 
         String position() {
-            return count + " " + checksum.getValue();
+            return count == 0 ? START : count + " " + checksum.getValue() + tag;
         }
 
-        List<ProducerRecord<String, String>> next(int most) throws IOException {
+        List<ProducerRecord<String, String>> next(int most, boolean complete) throws IOException {
             var records = new ArrayList<ProducerRecord<String, String>>();
-            String line;
-            while (records.size() < most && (line = reader.readLine()) != null) {
-                checksum.update((line + "\n").getBytes(UTF_8));
-                records.add(new ProducerRecord<>("lines", Long.toString(++count), line));
+            // After the end of the file, further bytes could be the rest of a line.
+            while (records.size() < most && previous >= 0) {
+                readLine(complete).ifPresent(text -> {
+                    checksum.update((text + "\n").getBytes(UTF_8));
+                    records.add(new ProducerRecord<>("lines", ++count + tag, text));
+                });
             }
             return records;
         }
 
         void skipTo(String checkpoint) throws IOException {
             long imported = Long.parseLong(checkpoint.substring(0, checkpoint.indexOf(' ')));
-            while (count < imported && !next(1).isEmpty()) {}
+            while (count < imported && !next(1, true).isEmpty()) {}
             if (!position().equals(checkpoint)) {
                 throw new IllegalStateException("The file does not begin with the " + imported
                         + " imported lines; it has the position " + position());
             }
+        }
+
+        private Optional<String> readLine(boolean complete) throws IOException {
+            int next = read();
+            if (next == '\n' && previous == '\r') {
+                next = read();
+            }
+            for (line.clear(); next >= 0 && next != '\n' && next != '\r'; next = read()) {
+                if (!line.hasRemaining()) {
+                    throw new IOException("Line " + (count + 1) + tag + " has more than " + line.capacity() + " bytes");
+                }
+                line.put((byte) next);
+            }
+            previous = next;
+            if (next < 0 && !complete && line.position() > 0) {
+                System.out.println("Line " + (count + 1) + " has no line end, so it waits. If the file is complete,"
+                        + " add the argument --complete");
+                return Optional.empty();
+            }
+            String text = decodeLine();
+            return next < 0 && text.isEmpty() ? Optional.empty() : Optional.of(text);
+        }
+
+        private String decodeLine() throws IOException {
+            try {
+                String text = UTF_8.newDecoder().decode(line.flip()).toString();
+                return count == 0 && text.startsWith("\uFEFF") ? text.substring(1) : text; // a byte order mark
+            } catch (CharacterCodingException e) {
+                throw new IOException(
+                        "Line " + (count + 1) + tag + " is not UTF-8. Convert the file, for example" + " with iconv");
+            }
+        }
+
+        private int read() throws IOException {
+            if (!unread.hasRemaining()) {
+                unread = ByteBuffer.wrap(input.readNBytes(8192));
+            }
+            return unread.hasRemaining() ? unread.get() & 0xff : -1;
         }
     }
 }

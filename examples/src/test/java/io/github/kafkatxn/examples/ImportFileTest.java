@@ -9,6 +9,7 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,6 +62,17 @@ class ImportFileTest {
         assertThat(runs.finish("--first-start", 1)).contains("already has the checkpoint 3 ");
         assertThat(runs.finish(runs.write(lines(5)), 0)).contains("Starting after line 3", "Finished after line 5");
         assertThat(imported()).isEqualTo(lines(5));
+    }
+
+    @Test
+    void theOutputNamesALineThatWaitsAndOneThatKafkaRefuses() throws Exception {
+        Path unfinished = Files.writeString(runs.folder().resolve("unfinished.txt"), "line 1\nline");
+        assertThat(runs.finish(unfinished.toString(), 0))
+                .contains("Line 2 has no line end", "--complete", "Finished after line 1");
+
+        String tooLarge = runs.write(List.of("line 1", "line 2", "x".repeat((1 << 20) - 10), "line 4"));
+        assertThat(runs.finish(tooLarge, 1)).contains("Kafka refuses line 3", "RecordTooLargeException");
+        assertThat(imported()).isEqualTo(lines(1));
     }
 
     private Fault commits() {

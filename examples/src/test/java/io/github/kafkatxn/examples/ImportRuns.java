@@ -12,8 +12,12 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 
-/** Runs {@link ImportFile} in processes of its own. */
-record ImportRuns(String servers, Path folder) {
+/** Runs {@link ImportFile} or {@link ImportFolder} in processes of its own. */
+record ImportRuns(Class<?> program, String servers, Path folder) {
+    ImportRuns(String servers, Path folder) {
+        this(ImportFile.class, servers, folder);
+    }
+
     /** Creates the topics, and runs the first start. */
     void prepare(int replicas) throws Exception {
         try (var admin = Admin.create(Map.of("bootstrap.servers", servers))) {
@@ -44,7 +48,7 @@ record ImportRuns(String servers, Path folder) {
                         "-XX:TieredStopAtLevel=1",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        ImportFile.class.getName(),
+                        program.getName(),
                         servers,
                         argument)
                 .redirectErrorStream(true)

@@ -30,7 +30,7 @@ class ReadmeTest {
     private static final Pattern FILE_LINK = Pattern.compile("]\\((?!http|#)([^)#]+)");
     private static final Pattern HEADING_LINK = Pattern.compile("]\\((?!http)([^)#]*#[^)]+)");
     private static final Pattern HEADING = Pattern.compile("^#+ (.*)", Pattern.MULTILINE);
-    private static final Pattern CLASS_NAME = Pattern.compile("^(?:public final )?class (\\w+)", Pattern.MULTILINE);
+    private static final Pattern CLASS_NAME = Pattern.compile("^(?:(?:public final )?class|public record) (\\w+)", Pattern.MULTILINE);
     private static final Pattern COMMENT_OR_STRING = Pattern.compile("//.*|(?s:/\\*.*?\\*/)|\"(?:\\\\.|[^\"\\\\])*\"");
     private static final Pattern INNERMOST_PAIR = Pattern.compile("\\(\\)|\\{}");
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
@@ -43,7 +43,7 @@ class ReadmeTest {
                     + "|Bank|BookedIds|TransferRequests|FailoverGuideTest|BankOnMySqlContract"
                     + "|LocalKafka|OrderController|PaymentsApplication|SerdesContract|SerdesGuideTest|DatabaseTest"
                     + "|AgentApplication|SecurePayment|TenantHook|SchemaRegistryGuideTest|FailedRecordsGuideTest|JobGuideTest|Payments|PaymentsCheckTest"
-                    + "|ResultSwitch|ImportFile|Invoices|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
+                    + "|ResultSwitch|ImportFile|ImportFolder|PagedSourceGuideTest|Invoices|QuarkusPayments|MicronautPayments|ShopApplication|OrderPaymentTest|KafkaTestBeans)\\.java");
 
     private static final StringBuilder COMPILED = new StringBuilder();
 
