@@ -77,15 +77,32 @@ abstract class CheckpointContract extends ProducerFixture {
             }
             aborted.flush().orElseThrow();
         }
+        producer = recreate(producer);
 
         assertThat(last(producer).orElseThrow()).isEqualTo("a");
     }
 
     @Test
     void aFencedProducerReadsNothing() {
+        producer = recreate(producer);
         ready(settings);
 
         assertThat(error(last(producer)).action()).isEqualTo(Action.RECREATE);
+    }
+
+    @Test
+    void aFencedProducerCannotContinueAtTheCheckpointThatItKnows() {
+        TransactionalProducer<String, String> fenced = producer;
+        producer = ready(settings);
+        commit(last(producer).orElseThrow(), "b");
+
+        assertThat(last(fenced).orElseThrow()).isEqualTo("a");
+        try (var transaction = fenced.beginTransaction().orElseThrow()) {
+            var unused = transaction.send(new ProducerRecord<>(out, "b"));
+            transaction.checkpoint("a", "b");
+            assertThat(retry(transaction::commit).action()).contains(Action.RECREATE);
+        }
+        assertThat(probe().committedValues(out)).containsExactly("a", "b");
     }
 
     @Test

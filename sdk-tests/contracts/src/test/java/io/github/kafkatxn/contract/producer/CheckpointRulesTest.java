@@ -114,6 +114,33 @@ class CheckpointRulesTest extends ProducerFixture {
         assertThat(producer.beginTransaction().orElseThrow().commit().error()).isEmpty();
     }
 
+    /** A paged source has no cursor after its last page, and the program keeps the old one. */
+    @Test
+    void recordsNeedANewCheckpoint() {
+        assertStops(commit("0", "0"), "its checkpoint is still 0");
+        try (var transaction = beginWithRecord(producer, out, "there and back")) {
+            transaction.checkpoint("0", "1");
+            transaction.checkpoint("1", "0");
+            assertStops(transaction.commit(), "marks the end");
+        }
+
+        commit("0", "end").orElseThrow();
+        assertThat(probe().committedValues(out)).containsExactly("end");
+    }
+
+    @Test
+    void anEmptyPageMayKeepTheCheckpoint() {
+        commitWithoutRecords("0", "0");
+        try (var transaction = beginWithRecord(producer, out, "a")) {
+            transaction.checkpoint("0", "1");
+            transaction.checkpoint("1", "1");
+            transaction.commit().orElseThrow();
+        }
+
+        producer = recreate(producer);
+        assertThat(last().orElseThrow()).isEqualTo("1");
+    }
+
     @Test
     void anInterruptFailsTheTransaction() {
         try (var transaction = beginWithRecord(producer, out, "only a part")) {
@@ -171,6 +198,7 @@ class CheckpointRulesTest extends ProducerFixture {
     @ValueSource(strings = {"delete", "compact,delete"})
     void aTopicWithRetentionIsRefused(String policy) {
         probe().configure(ConfigResource.Type.TOPIC, checkpoints.topic(), Map.of("cleanup.policy", policy));
+        producer = recreate(producer);
 
         assertStops(last(), "--add-config cleanup.policy=compact");
     }
@@ -254,6 +282,7 @@ class CheckpointRulesTest extends ProducerFixture {
         var transaction = numbers.beginTransaction().orElseThrow();
         transaction.checkpoint(last, "");
         transaction.commit().orElseThrow();
+        retry(numbers::recreate).orElseThrow();
 
         assertThat(numbers.lastCheckpoint(checkpoints).orElseThrow()).isEmpty();
     }
@@ -277,12 +306,13 @@ class CheckpointRulesTest extends ProducerFixture {
         store(header[0], header[1], sample.get(2));
 
         assertThat(last().orElseThrow()).isEqualTo(sample.get(2));
-        commit(sample.get(2), sample.get(2)).orElseThrow();
+        commitWithoutRecords(sample.get(2), sample.get(2));
         var written = probe().committedRecords(checkpoints.topic()).get(2);
         assertThat(List.of(written.key(), written.value())).isEqualTo(sample.subList(1, 3));
         assertThat(written.headers()).containsExactly(new RecordHeader(header[0], header[1].getBytes(UTF_8)));
 
         store(header[0], "2", "later");
+        producer = recreate(producer);
         assertStops(last(), "unknown format version 2");
     }
 
@@ -307,6 +337,13 @@ class CheckpointRulesTest extends ProducerFixture {
             var unused = transaction.send(new ProducerRecord<>(out, next));
             transaction.checkpoint(from, next);
             return retry(transaction::commit);
+        }
+    }
+
+    private void commitWithoutRecords(String from, String next) {
+        try (var transaction = producer.beginTransaction().orElseThrow()) {
+            transaction.checkpoint(from, next);
+            retry(transaction::commit).orElseThrow();
         }
     }
 

@@ -167,7 +167,7 @@ abstract class ProducerAuthorizationContract extends ProducerFixture {
         Transaction<String, String> transaction = beginWithRecord(first, out, "a");
         transaction.checkpoint(null, "1");
         transaction.commit().orElseThrow();
-        assertThat(first.lastCheckpoint(checkpoints).orElseThrow()).isEqualTo("1");
+        assertThat(recreate(first).lastCheckpoint(checkpoints).orElseThrow()).isEqualTo("1");
 
         for (AclOperation lacking : needed) {
             TopicPartition denied = CheckpointContract.compactedTopic(probe());
