@@ -23,6 +23,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RoundRobinPartitioner;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -178,13 +179,22 @@ class TransactionPoolTest {
         }
     }
 
-    @Test
-    void recordBatchesAreSmallUnlessTheApplicationSetsTheirSize() {
-        ProducerSettings own =
-                SETTINGS.toBuilder().property("batch.size", 65_536).build();
+    @ParameterizedTest
+    @CsvSource({
+        "acks, all, 8388608",
+        "max.request.size, 20000000, 20000000",
+        "buffer.memory, 100000, 100000",
+        "batch.size, 65536,"
+    })
+    void theBufferIsSmallUnlessTheApplicationNeedsAnother(String name, String value, @Nullable String buffer) {
+        var properties = SETTINGS.toBuilder()
+                .property(name, value)
+                .build()
+                .forPool("pool/x", 3)
+                .properties();
 
-        assertThat(SETTINGS.forPool("pool/x", 3).properties()).containsEntry("batch.size", 16_384);
-        assertThat(own.forPool("pool/x", 3).properties()).containsEntry("batch.size", 65_536);
+        assertThat(String.valueOf(properties.get("buffer.memory"))).isEqualTo(String.valueOf(buffer));
+        assertThat(properties.get("batch.size")).hasToString("65536");
     }
 
     @Test

@@ -22,6 +22,7 @@ import io.github.resilience4j.retry.RetryConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +56,36 @@ class PoolLimitsTest extends ProducerFixture {
             assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
         } finally {
             slow.remove();
+        }
+    }
+
+    /** A broker takes one write for a partition at a time. Record batches of 16 KiB would need 12 s, and time out. */
+    @Test
+    void commits10MegabytesForOnePartitionAlthoughEachWriteTakes20Milliseconds() {
+        String out = probe().createTopic(unique("out"), 1);
+        FaultRule slow =
+                cluster().faults().on(ApiKey.PRODUCE).topic(out).everyTime().delayAnswer(Duration.ofMillis(20));
+        try (TransactionPool<String, String> pool = pool(defaults(), 1)) {
+            String[] lines = Collections.nCopies(10_000, "x".repeat(1_000)).toArray(String[]::new);
+
+            assertThat(send(pool, LONG, out, lines)).isInstanceOf(Committed.class);
+        } finally {
+            slow.remove();
+        }
+    }
+
+    /** The buffer has room for the record batches of only 128 partitions. */
+    @Test
+    void commitsABatchFor1000Partitions() {
+        String out = probe().createTopic(unique("out"), 1_000);
+        try (TransactionPool<String, String> pool = pool(defaults(), 1)) {
+            BatchResult result = pool.run(LONG, batch -> {
+                for (int partition = 0; partition < 1_000; partition++) {
+                    batch.send(new ProducerRecord<>(out, partition, null, "a"));
+                }
+            });
+
+            assertThat(result).isInstanceOf(Committed.class);
         }
     }
 
