@@ -4,6 +4,8 @@ import java.lang.reflect.Method;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +47,7 @@ final class RecordTenant {
 
     /** {@return why this method must not join the transaction} A read-only method may ask for a replica. */
     Optional<String> refusalOf(String method, boolean readOnly) {
-        if (!readOnly && !Objects.equals(currentTarget.get(), target)) {
+        if (!readOnly && hasChosenAnotherTarget()) {
             return Optional.of("The transform has chosen another target of the routing DataSource, but " + method
                     + " would change the default target, on which the transaction of the record has begun. Give each"
                     + " target its own transaction manager and JdbcTransform. If the method only reads from a replica,"
@@ -57,6 +59,28 @@ final class RecordTenant {
                     + " tenant in the transform, and change the rows of other tenants with SQL");
         }
         return Optional.empty();
+    }
+
+    /**
+     * A switchover or a pool with new credentials changes the target of all threads. That is no choice of the
+     * transform, so its record finishes on the former target.
+     */
+    private boolean hasChosenAnotherTarget() {
+        Object current = currentTarget.get();
+        if (Objects.equals(current, target)) {
+            return false;
+        }
+        Object ofAll = targetOfNewThread();
+        // The target of all threads may have changed once more between the two questions.
+        return !Objects.equals(current, ofAll) && !Objects.equals(currentTarget.get(), ofAll);
+    }
+
+    /** {@return the target of a thread without thread-local values; null if it has none} */
+    private @Nullable Object targetOfNewThread() {
+        Executor withoutInheritedValues = task -> new Thread(null, task, "kafka-txn-routing", 0, false).start();
+        return CompletableFuture.supplyAsync(currentTarget, withoutInheritedValues)
+                .exceptionally(noTarget -> null)
+                .join();
     }
 
     private static Supplier<@Nullable Object> targetOf(DataSource dataSource) {

@@ -11,21 +11,27 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.producer.TransactionPool;
+import io.github.kafkatxn.result.TxnError;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.NameCallback;
 import javax.security.auth.callback.PasswordCallback;
 import javax.security.auth.login.AppConfigurationEntry;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.apache.kafka.common.metrics.JmxReporter;
 import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
@@ -58,6 +64,39 @@ class BrokerHealthTest {
             eventually().until(() -> health(context).getStatus(), Status.UP::equals);
             assertThat(health(context).getDetails()).doesNotContainKey("waitReason");
         });
+    }
+
+    /** The address of the brokers leads to a standby cluster, whose brokers answer. */
+    @Test
+    @Tag("exhaustive")
+    void healthIsDownOnceThePoolHasStoppedInAnotherCluster() {
+        try (var first =
+                ReferenceCluster.start(ClusterSettings.builder().nodes(1).build())) {
+            int port = Integer.parseInt(first.bootstrapServers().replaceFirst(".*:", ""));
+            application(first, PAY)
+                    .withPropertyValues("kafka-txn.processors.payments.auto-startup=false")
+                    .run(context -> {
+                        @SuppressWarnings("unchecked")
+                        TransactionPool<String, String> pool = context.getBean(TransactionPool.class);
+                        Callable<String> request = () -> pool.run(
+                                        Duration.ofSeconds(10),
+                                        batch -> batch.send(new ProducerRecord<>("payments", "a")))
+                                .fold(() -> "committed", TxnError::message, TxnError::message);
+                        eventually().until(request, "committed"::equals);
+                        eventually()
+                                .until(() -> health(context, "kafkaTxnBrokers").getStatus(), Status.UP::equals);
+
+                        first.close();
+                        try (var standby = ReferenceCluster.start(
+                                ClusterSettings.builder().nodes(1).port(port).build())) {
+                            standby.createTopics("payments");
+                            eventually().until(request, result -> result.contains("instead of"));
+
+                            assertThat(health(context, "kafkaTxnBrokers").toString())
+                                    .contains("DOWN", "has stopped", "restart the application");
+                        }
+                    });
+        }
     }
 
     @Test

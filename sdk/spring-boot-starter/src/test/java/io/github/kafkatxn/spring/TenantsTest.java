@@ -18,6 +18,7 @@ import io.github.kafkatxn.jdbc.Outbox;
 import io.github.kafkatxn.spring.IsolationTest.Methods;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import javax.sql.DataSource;
 import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
 import org.junit.jupiter.api.Tag;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 
@@ -34,7 +36,12 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 @WithKafka
 @Tag("exhaustive")
 class TenantsTest {
-    private static final ThreadLocal<String> TENANT = ThreadLocal.withInitial(() -> "default");
+    private static final ThreadLocal<String> TENANT = new InheritableThreadLocal<>() {
+        @Override
+        protected String initialValue() {
+            return "default";
+        }
+    };
 
     private final DataSource other = DataSourcesTest.newDatabase();
 
@@ -68,6 +75,24 @@ class TenantsTest {
             process(kafka, context, order -> context.getBean(Methods.class).required(() -> book(context, order)));
 
             assertThat(bookings(context)).hasSize(2);
+        });
+    }
+
+    /** Each record meets a new pool of the same database, as after a switchover or with renewed credentials. */
+    @Test
+    void aSwitchOfAllThreadsIsNoChoiceOfTheTransform(ReferenceCluster kafka) {
+        order(kafka, 1, List.of("a", "b", "c"));
+        application("routing").run(context -> {
+            AbstractRoutingDataSource routing = (AbstractRoutingDataSource) context.getBean(DataSource.class);
+            DataSource database =
+                    Objects.requireNonNull(routing.getResolvedDataSources().get("default"));
+            process(kafka, context, order -> {
+                routing.setTargetDataSources(Map.of("default", new DelegatingDataSource(database)));
+                routing.afterPropertiesSet();
+                context.getBean(Methods.class).required(() -> book(context, order));
+            });
+
+            assertThat(bookings(context)).hasSize(3);
         });
     }
 
