@@ -13,6 +13,7 @@ import io.github.kafkatxn.processor.Processor;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -188,6 +189,27 @@ class OnPostgresTest extends DatabaseContract {
 
         assertThatCode(shop.database(connectingWith("role=" + shop.name + "_user"))::createTables)
                 .doesNotThrowAnyException();
+    }
+
+    @Test
+    void aSecondUserOfTheOutboxLearnsWhichGrantItLacks() throws Exception {
+        shop.execute("CREATE ROLE #user");
+        shop.execute("GRANT INSERT ON #outbox TO #user");
+        Outbox outbox = shop.outbox(shop.database);
+        String role = shop.name + "_user";
+        try (Connection request = DriverManager.getConnection(postgres.url() + "&options=-c%20role=" + role)) {
+            request.setAutoCommit(false);
+            assertThatThrownBy(() -> outbox.send(request, shop.payments, "a", "a"))
+                    .hasMessageContaining("SELECT on " + shop.name + "_relay")
+                    .hasMessageNotContaining("createTables");
+            request.rollback();
+
+            shop.execute("GRANT SELECT ON #relay TO #user");
+            outbox.send(request, shop.payments, "b", "b");
+            request.commit();
+        }
+
+        assertThat(shop.valuesUntil(shop.payments, "b")).containsExactly("b");
     }
 
     /** The driver ignores the interrupt for longer than the processor accepts from other transforms. */

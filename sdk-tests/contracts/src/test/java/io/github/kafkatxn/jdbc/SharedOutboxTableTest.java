@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.h2.tools.Server;
 import org.junit.jupiter.api.AutoClose;
@@ -48,6 +51,27 @@ class SharedOutboxTableTest {
             Shop.await(() -> second.failure().isEmpty());
             assertSends(second, other);
         }
+    }
+
+    /** Another thread sends while the start still waits for the brokers. */
+    @Test
+    void sendDoesNotWaitForTheClusterId(ReferenceCluster kafka) throws Exception {
+        Outbox standby = Outbox.builder(shop.database, kafka.bootstrapServers(), shop.name)
+                .build();
+        FaultRule unanswered =
+                kafka.faults().on(ApiKey.DESCRIBE_CLUSTER).everyTime().hold();
+        try (standby) {
+            var start = CompletableFuture.runAsync(standby::start, task -> new Thread(task).start());
+            Shop.await(standby::isRunning);
+
+            shop.send(standby, List.of("b"));
+
+            unanswered.awaitHit();
+            assertThat(start).isNotDone();
+            unanswered.release();
+            start.join();
+        }
+        assertThat(shop.valuesUntil(shop.payments, "b")).containsExactly("a", "b");
     }
 
     @Test

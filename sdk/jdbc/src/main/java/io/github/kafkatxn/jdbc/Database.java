@@ -289,6 +289,12 @@ public final class Database {
     }
 
     String missingTableAdvice(Exception cause) {
+        if (SqlErrors.isDenied(cause)) {
+            return "Allow the database user SELECT, INSERT, UPDATE and DELETE on the tables " + tablePrefix
+                    + "*. A user"
+                    + " that only calls Outbox.send needs INSERT on " + tablePrefix + "outbox, and SELECT on "
+                    + tablePrefix + "relay. The database says: " + cause.getMessage();
+        }
         return "If this is the first start, create the tables " + tablePrefix + "* with"
                 + " Database.createTables() (Spring Boot: kafka-txn.jdbc.create-tables=true), and allow SELECT, INSERT, UPDATE and"
                 + " DELETE on them. If they exist in another schema, do not create them again: put the schema before the table"

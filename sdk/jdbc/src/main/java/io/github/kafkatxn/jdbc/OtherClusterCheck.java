@@ -123,7 +123,7 @@ final class OtherClusterCheck {
         return Optional.ofNullable(refusal);
     }
 
-    /** Waits at most until 5 s after the start. A test sends its first record immediately. */
+    /** Waits at most until 5 s after the start of the relay. */
     void awaitFirstResult() {
         if (!hasResult) {
             synchronized (this) {

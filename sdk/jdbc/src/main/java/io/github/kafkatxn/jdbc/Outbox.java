@@ -103,14 +103,13 @@ public final class Outbox implements AutoCloseable {
     }
 
     /**
-     * Adds a record to a database transaction. Does not wait for Kafka to receive it. The insert has a query timeout of
-     * 10 seconds; if the database does not respond, only the socket timeout of its driver ends the wait. After an
-     * exception, roll the transaction back. The timestamp of the record is the time at which the relay sends it.
+     * Adds a record to a database transaction. Never waits for Kafka. The insert has a query timeout of 10 seconds; if
+     * the database does not respond, only the socket timeout of its driver ends the wait. After an exception, roll the
+     * transaction back. The timestamp of the record is the time at which the relay sends it.
      *
      * <p>The record goes to the table of the relay, whatever the current schema of the connection. If another schema
      * has such a table, a call just after the start waits up to 10 seconds for the relay to find its own. The first
-     * calls also wait up to 2 seconds until the outbox has connected to its database. If another relay is active, they
-     * wait until this one knows that both have the same Kafka cluster, at most until 5 seconds after the start.
+     * calls also wait up to 2 seconds until the outbox has connected to its database.
      *
      * @param connection the open transaction of the application
      * @param topic the topic to write to
@@ -160,9 +159,8 @@ public final class Outbox implements AutoCloseable {
         if (stopped) {
             search.request();
         }
-        // Without a connection, the relay cannot look at the shared row either.
-        boolean connected = schema.relayed.awaitFirstConnection();
-        String refusal = relay.flatMap(started -> started.refusal(connected)).orElse(null);
+        schema.relayed.awaitFirstConnection();
+        String refusal = relay.flatMap(OutboxRelay::refusal).orElse(null);
         if (refusal != null) {
             // A transform treats this exception as an outage, so its record does not become a dead letter.
             throw new SQLTransientConnectionException(refusal);
@@ -204,8 +202,8 @@ public final class Outbox implements AutoCloseable {
     }
 
     /**
-     * Starts the relay after {@link Builder#build()} or {@link #stop()}, unless it is running. Waits only for a
-     * {@code stop()} of another thread.
+     * Starts the relay after {@link Builder#build()} or {@link #stop()}, unless it is running. Waits like
+     * {@link Builder#start()}, and for a {@code stop()} of another thread.
      *
      * @throws IllegalStateException if the outbox is closed
      */
@@ -221,6 +219,9 @@ public final class Outbox implements AutoCloseable {
                 stopped = false;
             }
         }
+        // A test beside the relay of an application sends its first record immediately, and must be refused. A wait in
+        // send would hold the transaction of a request while Kafka is down.
+        relay.ifPresent(OutboxRelay::awaitClusterCheck);
     }
 
     /**
@@ -382,7 +383,9 @@ public final class Outbox implements AutoCloseable {
         }
 
         /**
-         * Starts the relay and returns immediately, even if Kafka or the database is unavailable.
+         * Starts the relay, even if Kafka or the database is unavailable. Waits at most 5 seconds until the relay knows
+         * whether a relay of another Kafka cluster sends the rows of the table. That needs an answer of the database
+         * and, if another relay is active, of a broker.
          *
          * @return the outbox, which the caller closes
          * @throws IllegalArgumentException if a property is not valid

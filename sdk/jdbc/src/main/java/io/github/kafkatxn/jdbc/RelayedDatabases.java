@@ -43,10 +43,10 @@ final class RelayedDatabases {
     }
 
     /**
-     * {@return whether a thread of the outbox has connected} All calls share one short wait, because the caller may
-     * hold the connection that the relay needs.
+     * Waits until a thread of the outbox has connected. All calls share one short wait, because the caller may hold the
+     * connection that the relay needs.
      */
-    boolean awaitFirstConnection() {
+    void awaitFirstConnection() {
         if (urls.isEmpty()) {
             synchronized (this) {
                 if (firstConnection == null) {
@@ -55,7 +55,6 @@ final class RelayedDatabases {
                 firstConnection.await(this, () -> !urls.isEmpty());
             }
         }
-        return !urls.isEmpty();
     }
 
     private static String url(Sql sql) throws SQLException {

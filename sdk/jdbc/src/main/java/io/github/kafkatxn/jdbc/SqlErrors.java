@@ -34,6 +34,11 @@ final class SqlErrors {
                 && sqlCauses(thrown).noneMatch(SqlFailures::isUnavailable);
     }
 
+    /** {@return whether a permission is missing} */
+    static boolean isDenied(Throwable thrown) {
+        return sqlCauses(thrown).anyMatch(SqlFailures::isDenied);
+    }
+
     /** {@return whether PostgreSQL rejects a statement because an earlier statement of the transaction has failed} */
     static boolean isAfterIgnoredError(Throwable thrown) {
         return hasState(thrown, "25P02");

@@ -164,6 +164,15 @@ public final class SqlFailures {
     }
 
     /**
+     * {@return whether the user lacks a permission for a table or a schema}
+     *
+     * @param e the exception
+     */
+    public static boolean isDenied(SQLException e) {
+        return hasState(e, List.of("42501")) || hasMySqlCode(e, Set.of(1044, 1142, 1143));
+    }
+
+    /**
      * {@return whether another transaction is the cause: a deadlock, a serialization failure or a lock timeout}
      *
      * @param e the exception
