@@ -50,6 +50,31 @@ public interface DatabaseTransform<K, V> {
     }
 
     /**
+     * Takes positions from the former groups of a renamed group, and gives it its own, in one transaction.
+     *
+     * @param former the positions that each former group loses, as {@link #positions()} has returned them
+     * @param inputs the topics among them that the former groups must not apply again
+     * @param group the renamed group
+     * @param given its new positions. It keeps each position that it already has
+     * @return false if a former group no longer has one of these positions. Nothing has changed then
+     */
+    default boolean handOver(
+            Map<String, Map<TopicIdPartition, Long>> former,
+            Set<String> inputs,
+            String group,
+            Map<TopicIdPartition, Long> given) {
+        return true;
+    }
+
+    /**
+     * Throws a {@link ConfigException} if a renamed group has {@linkplain #handOver taken} the positions of a topic.
+     *
+     * @param group the consumer group
+     * @param topic the name of an input topic
+     */
+    default void requireNotHandedOver(String group, String topic) {}
+
+    /**
      * Finds the other ids under which a group has applied records of a topic. The processor uses them to detect a move
      * to a mirrored cluster.
      *

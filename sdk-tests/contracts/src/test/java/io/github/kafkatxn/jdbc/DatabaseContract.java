@@ -31,6 +31,30 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The promises of {@link JdbcTransform} and {@link Outbox} on every database. */
 abstract class DatabaseContract extends StatementsContract {
 
+    /** An earlier rename has left the lower position of the first group behind. Two lanes start together. */
+    @Test
+    void aRenamedGroupGetsTheLatestPositionOfTwoFormerGroups() throws Exception {
+        shop.order("a", "b");
+        Processor second = shop.start(shop::pay);
+        shop.assertPaid("a", "b");
+        second.close();
+        shop.execute("INSERT INTO #positions SELECT '" + shop.name + "-first', topic_id, partition_id, topic_name, 1, 0"
+                + " FROM #positions");
+        String renamed = shop.name + "-renamed";
+        var offsets = shop.admin.listConsumerGroupOffsets(shop.name).partitionsToOffsetAndMetadata();
+        shop.admin.alterConsumerGroupOffsets(renamed, offsets.get()).all().get();
+        shop.order("c");
+
+        shop.start(shop.processor(renamed, JdbcTransform.of(shop.database, shop::pay))
+                .lanes(2)
+                .formerGroups(group -> group.startsWith(shop.name)));
+
+        shop.assertPaid("a", "b", "c");
+        assertThat(shop.query("SELECT group_id FROM #positions WHERE next_offset >= 0"))
+                .containsExactly(renamed);
+        assertThat(Shop.stopMessage(shop.start(shop::pay))).contains("positions of " + renamed);
+    }
+
     @Test
     void aDeadLetterLeavesNoChangeAndItsNeighboursAreAppliedOnce() throws Exception {
         shop.order("a", "bad", "b", "invalid", "c");

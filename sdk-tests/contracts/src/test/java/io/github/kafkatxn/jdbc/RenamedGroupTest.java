@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The group of the shop has applied an order. Then a processor starts with the group "renamed". */
@@ -177,11 +179,103 @@ class RenamedGroupTest {
         shop.assertPaid("a", "b", "c");
     }
 
-    private void copyOffsets(long added) throws Exception {
-        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>(shop.admin
-                .listConsumerGroupOffsets(shop.name)
+    /** The old group may also have a position in a topic that the renamed group does not read. */
+    @ParameterizedTest
+    @CsvSource({"true, false", "false, false", "true, true"})
+    void theOldGroupStopsAfterTheHandover(boolean hasNewRecord, boolean hasOtherTopic) throws Exception {
+        if (hasOtherTopic) {
+            shop.execute("INSERT INTO #positions VALUES ('" + shop.name + "', 'x', 0, 'refunds', 5, 0)");
+        }
+        copyOffsets(0);
+        Processor renamed = shop.start(renamed(shop.pool).lanes(2).formerGroups(shop.name::equals));
+        Shop.await(() -> !shop.query("SELECT 1 FROM #positions WHERE group_id = 'renamed'")
+                .isEmpty());
+        String[] paid = hasNewRecord ? new String[] {"a", "b"} : new String[] {"a"};
+        if (hasNewRecord) {
+            shop.order(1, List.of("b"));
+        }
+        shop.assertPaid(paid);
+
+        assertThat(Shop.stopMessage(shop.start(shop::pay))).contains("group " + shop.name, "formerGroups");
+
+        assertThat(renamed.stopReason()).isEmpty();
+        shop.assertPaid(paid);
+    }
+
+    @Test
+    void theOldGroupContinuesWithTheTopicsThatItHasKept() throws Exception {
+        Topic<String, String> refunds = shop.topic("refunds");
+        shop.create(refunds, 1, Map.of());
+        var kept = ExactlyOnceProcessor.builder(servers, shop.name)
+                .on(refunds, JdbcTransform.of(shop.database, shop::pay));
+        shop.write(refunds, 0, List.of("b"));
+        Processor beforeSplit = shop.start(kept);
+        shop.assertPaid("a", "b");
+        beforeSplit.close();
+        copyOffsets(0);
+        shop.order("c");
+        shop.start(renamed(shop.pool).formerGroups(shop.name::equals));
+        shop.assertPaid("a", "b", "c");
+
+        shop.write(refunds, 0, List.of("d"));
+        shop.start(kept);
+
+        shop.assertPaid("a", "b", "c", "d");
+    }
+
+    /** Each group finishes a retry, and the renamed one reads the retry topic from its beginning. */
+    @Test
+    void aGroupWithRetriesCanBeRenamedAndReturnToItsOldId() throws Exception {
+        shop.create(shop.topic("retry"), 1, Map.of());
+        payAfterOneRetry(shop.name, "none", "a", "b");
+        shop.admin
+                .alterConsumerGroupOffsets(
+                        "renamed",
+                        Map.of(shop.firstPartition, offsetsOf(shop.name).get(shop.firstPartition)))
+                .all()
+                .get();
+
+        payAfterOneRetry("renamed", shop.name, "a", "b", "c");
+        shop.admin
+                .alterConsumerGroupOffsets(shop.name, offsetsOf("renamed"))
+                .all()
+                .get();
+
+        payAfterOneRetry(shop.name, "renamed", "a", "b", "c", "d");
+    }
+
+    /** Orders the last of the values. */
+    private void payAfterOneRetry(String group, String former, String... values) throws Exception {
+        AtomicBoolean fails = new AtomicBoolean(true);
+        shop.order(values[values.length - 1]);
+        try (Processor processor = shop.start(ExactlyOnceProcessor.builder(servers, group)
+                .on(shop.orders, JdbcTransform.of(shop.database, (connection, order, outputs) -> {
+                    if (fails.getAndSet(false)) {
+                        throw new IllegalStateException("not yet");
+                    }
+                    shop.pay(connection, order, outputs);
+                }))
+                .consumerProperty("fetch.max.wait.ms", 20)
+                .maxAttempts(1)
+                .retryTopic(shop.topic("retry").name(), Duration.ofMillis(10))
+                .deadLetterTopic(shop.deadLetters.name())
+                .formerGroups(former::equals))) {
+            Shop.await(
+                    () -> processor.stopReason().isPresent() || shop.applied().size() >= values.length);
+            assertThat(processor.stopReason()).isEmpty();
+            shop.assertPaid(values);
+        }
+    }
+
+    private Map<TopicPartition, OffsetAndMetadata> offsetsOf(String group) throws Exception {
+        return shop.admin
+                .listConsumerGroupOffsets(group)
                 .partitionsToOffsetAndMetadata()
-                .get());
+                .get();
+    }
+
+    private void copyOffsets(long added) throws Exception {
+        Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>(offsetsOf(shop.name));
         offsets.replaceAll((partition, old) -> new OffsetAndMetadata(old.offset() + added));
         shop.admin.alterConsumerGroupOffsets("renamed", offsets).all().get();
     }

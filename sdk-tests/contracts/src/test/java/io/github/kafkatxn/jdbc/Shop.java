@@ -96,7 +96,11 @@ final class Shop implements AutoCloseable {
     }
 
     ProcessorBuilder<ExactlyOnceProcessor> processor(JdbcTransform<String, String> transform) {
-        return ExactlyOnceProcessor.builder(servers, name)
+        return processor(name, transform);
+    }
+
+    ProcessorBuilder<ExactlyOnceProcessor> processor(String group, JdbcTransform<String, String> transform) {
+        return ExactlyOnceProcessor.builder(servers, group)
                 .on(orders, transform)
                 .consumerProperty("fetch.max.wait.ms", 20)
                 .consumerProperty("heartbeat.interval.ms", 100)

@@ -12,8 +12,11 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -153,12 +156,7 @@ abstract class StatementsContract {
 
     @Test
     void aTopicThatTheGroupHasLeftStopsItAlsoInAPartitionWithoutARow() throws Exception {
-        try (var sample = getClass().getResourceAsStream("/samples/moved-topic-1/positions.tsv")) {
-            for (String row : new String(sample.readAllBytes(), UTF_8).lines().toList()) {
-                shop.execute("INSERT INTO #positions VALUES ('%s', '%s', %s, '%s', %s, %s)"
-                        .formatted((Object[]) row.split("\t")));
-            }
-        }
+        insertPositions("moved-topic-1");
 
         assertThat(stop(sql -> new PartitionRows("bank", "old", 0, "transfers").lock(sql, LOCK)))
                 .contains("has moved away", "bootstrap.servers");
@@ -166,6 +164,45 @@ abstract class StatementsContract {
                 .contains("has moved away");
         store(new PartitionRows("bank", "new", 1, "transfers"), 5);
         assertThat(run(new TopicRows("bank", "new", "transfers")::formerIds)).isEmpty();
+    }
+
+    @Test
+    void aTopicThatWasHandedOverStopsTheFormerGroupAlsoInAPartitionWithoutARow() throws Exception {
+        insertPositions("renamed-group-1");
+
+        assertThat(stop(sql -> new PartitionRows("bank", "id", 0, "transfers").lock(sql, LOCK)))
+                .contains("has taken over");
+        String refusal = stop(new PartitionRows("bank", "id", 1, "transfers")::insert);
+        store(new PartitionRows("bank-2", "id", 1, "transfers"), 5);
+        store(new PartitionRows("bank", "id-in-other-region", 0, "transfers"), 5);
+
+        shop.execute(refusal.split("`", -1)[1]);
+        store(new PartitionRows("bank", "id", 0, "transfers"), 5);
+    }
+
+    @Test
+    void aHandoverChangesNothingIfAFormerGroupHasAppliedAnotherRecord() throws SQLException {
+        TopicIdPartition first = new TopicIdPartition(Uuid.randomUuid(), 0, "orders");
+        TopicIdPartition second = new TopicIdPartition(first.topicId(), 1, "orders");
+        store(new PartitionRows("old", first), 5);
+        store(new PartitionRows("old", second), 5, 6);
+        List<String> before = rows();
+        Map<TopicIdPartition, Long> seen = Map.of(first, 5L, second, 5L);
+
+        assertThat(JdbcTransform.of(shop.database, shop::pay)
+                        .handOver(Map.of("old", seen), Set.of("orders"), "new", seen))
+                .isFalse();
+
+        assertThat(rows()).containsExactlyInAnyOrderElementsOf(before);
+    }
+
+    private void insertPositions(String folder) throws Exception {
+        try (var sample = getClass().getResourceAsStream("/samples/" + folder + "/positions.tsv")) {
+            for (String row : new String(sample.readAllBytes(), UTF_8).lines().toList()) {
+                shop.execute("INSERT INTO #positions VALUES ('%s', '%s', %s, '%s', %s, %s)"
+                        .formatted((Object[]) row.split("\t")));
+            }
+        }
     }
 
     @Test

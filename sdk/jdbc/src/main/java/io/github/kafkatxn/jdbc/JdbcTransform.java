@@ -218,6 +218,30 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
     }
 
     @Override
+    public boolean handOver(
+            Map<String, Map<TopicIdPartition, Long>> former,
+            Set<String> inputs,
+            String group,
+            Map<TopicIdPartition, Long> given) {
+        try (JdbcTransaction transaction = connect()) {
+            boolean done = database.run(transaction, sql -> PositionHandover.run(sql, former, inputs, group, given));
+            transaction.commit();
+            return done;
+        } catch (SQLException e) {
+            throw database.failure("take over the positions of " + String.join(" and ", former.keySet()), e);
+        }
+    }
+
+    @Override
+    public void requireNotHandedOver(String group, String topic) {
+        // A group that has returned to its old id keeps the marks of a deleted topic with this name.
+        if (readPositions("topic " + topic, sql -> PositionHandover.isMarked(sql, group, "topic_name", topic))
+                && !groupsWithPositions(topic).contains(group)) {
+            throw PositionHandover.refusal(database.tablePrefix, group, topic);
+        }
+    }
+
+    @Override
     public Map<String, Long> formerTopicIds(String group, String topic, Uuid id) {
         return readPositions("topic " + topic, new TopicRows(group, id.toString(), topic)::formerIds);
     }

@@ -21,7 +21,10 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
     /** The size of the column group_id. */
     private static final int MAX_GROUP_LENGTH = 255;
 
-    private record Position(long offset, long lockId) {}
+    /** The offset of a row without a position. */
+    static final long NONE = -1;
+
+    record Position(long offset, long lockId) {}
 
     PartitionRows {
         if (group.length() > MAX_GROUP_LENGTH) {
@@ -41,13 +44,25 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
      * transform has committed changes without their position.
      */
     OptionalLong lock(Sql sql, long lockId) throws SQLException {
-        String query = "SELECT next_offset, lock_id FROM #positions" + WHERE + " FOR UPDATE";
-        List<Position> rows =
-                sql.query(query, row -> new Position(row.getLong(1), row.getLong(2)), group, topicId, partition);
-        if (rows.isEmpty()) {
+        Optional<Position> position = select(sql);
+        if (position.isEmpty()) {
             return OptionalLong.empty();
         }
-        Position position = rows.get(0);
+        requireUsable(sql, position.get());
+        sql.update("UPDATE #positions SET lock_id = ?" + WHERE, lockId, group, topicId, partition);
+        return OptionalLong.of(position.get().offset);
+    }
+
+    Optional<Position> select(Sql sql) throws SQLException {
+        String query = "SELECT next_offset, lock_id FROM #positions" + WHERE + " FOR UPDATE";
+        return sql.query(query, row -> new Position(row.getLong(1), row.getLong(2)), group, topicId, partition).stream()
+                .findFirst();
+    }
+
+    void requireUsable(Sql sql, Position position) {
+        if (position.lockId == PositionHandover.HANDED_OVER) {
+            throw PositionHandover.refusal(sql.tablePrefix(), group, topic);
+        }
         if (position.lockId == TopicRows.LEFT) {
             throw new TopicRows(group, topicId, topic).left(sql.tablePrefix());
         }
@@ -59,21 +74,38 @@ record PartitionRows(String group, String topicId, int partition, String topic) 
                     + " on, which the processor would apply again. Remove the commit from the transform, undo these changes,"
                     + " and run `UPDATE " + sql.tablePrefix() + "positions SET lock_id = 0" + literalWhere() + "`");
         }
-        sql.update("UPDATE #positions SET lock_id = ?" + WHERE, lockId, group, topicId, partition);
-        return OptionalLong.of(position.offset);
+    }
+
+    void set(Sql sql, Position position) throws SQLException {
+        sql.update(
+                "UPDATE #positions SET next_offset = ?, lock_id = ?" + WHERE,
+                position.offset,
+                position.lockId,
+                group,
+                topicId,
+                partition);
     }
 
     /** Inserts the position. If two members do this at the same time, one of them fails and tries again later. */
     int insert(Sql sql) throws SQLException {
         new TopicRows(group, topicId, topic).requireNotLeft(sql);
+        // A partition without a row has no mark of its own.
+        if (PositionHandover.isMarked(sql, group, "topic_id", topicId)) {
+            throw PositionHandover.refusal(sql.tablePrefix(), group, topic);
+        }
         warnAboutDeletedTopics(sql);
+        return insert(sql, NONE);
+    }
+
+    int insert(Sql sql, long offset) throws SQLException {
         return sql.update(
                 "INSERT INTO #positions (group_id, topic_id, partition_id, topic_name, next_offset, lock_id)"
-                        + " VALUES (?, ?, ?, ?, -1, 0)",
+                        + " VALUES (?, ?, ?, ?, ?, 0)",
                 group,
                 topicId,
                 partition,
-                topic);
+                topic,
+                offset);
     }
 
     private void warnAboutDeletedTopics(Sql sql) throws SQLException {

@@ -21,12 +21,19 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthorizationException;
 
 /**
- * Decides whether a renamed group continues exactly where its former groups have stopped. It cannot use their positions
- * or their stored outputs. So they must have ended, must have committed in Kafka all that they have applied, and must
+ * Decides whether a renamed group continues exactly where its former groups have stopped. It gets their positions, but
+ * not their stored outputs. So they must have ended, must have committed in Kafka all that they have applied, and must
  * have given it their offsets. Thread-safe.
  */
 public final class GroupHandover {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    /**
+     * @param obstacle what is missing before the group may apply the topics
+     * @param positions the positions of each former group in these topics and in the retry topics. It omits other topic
+     *     ids, because the former group may still be running in another cluster
+     */
+    record Result(Optional<String> obstacle, Map<String, Map<TopicIdPartition, Long>> positions) {}
 
     private final String group;
     private final Set<String> retryTopics;
@@ -49,18 +56,29 @@ public final class GroupHandover {
     }
 
     /**
-     * {@return what is missing before the group may apply these input topics}
+     * Compares the groups for these input topics.
      *
      * @param begun the partitions in which this group has a position
      * @param former the positions of each former group
      * @throws OutageException if the brokers do not answer
      */
-    Optional<String> obstacle(
-            Set<String> topics, Set<TopicIdPartition> begun, Map<String, Map<TopicIdPartition, Long>> former) {
+    Result examine(Set<String> topics, Set<TopicIdPartition> begun, Map<String, Map<TopicIdPartition, Long>> former) {
+        Set<String> read = new HashSet<>(topics);
+        read.addAll(retryTopics);
         try (ClusterAdmin admin = ClusterAdmin.open(client.apply(TIMEOUT))) {
-            return obstacle(admin, topics, begun, former, Deadline.in(TIMEOUT));
+            Deadline deadline = Deadline.in(TIMEOUT);
+            Map<String, TopicDescription> existing =
+                    admin.topics().describe(read, deadline).unless(Kind.MISSING);
+            Map<String, Map<TopicIdPartition, Long>> here = new HashMap<>();
+            former.forEach((old, positions) -> {
+                Map<TopicIdPartition, Long> kept = new HashMap<>(positions);
+                kept.keySet().removeIf(partition -> !exists(partition, existing));
+                here.put(old, kept);
+            });
+            return new Result(obstacle(admin, topics, existing, begun, former, deadline), here);
         } catch (AuthorizationException e) {
-            return Optional.of("allow Describe for the groups and their topics (" + e.getMessage() + ")");
+            return new Result(
+                    Optional.of("allow Describe for the groups and their topics (" + e.getMessage() + ")"), Map.of());
         } catch (KafkaException e) {
             throw new OutageException("Could not compare the offsets of " + group + " and " + former.keySet(), e);
         }
@@ -69,13 +87,10 @@ public final class GroupHandover {
     private Optional<String> obstacle(
             ClusterAdmin admin,
             Set<String> topics,
+            Map<String, TopicDescription> existing,
             Set<TopicIdPartition> begun,
             Map<String, Map<TopicIdPartition, Long>> former,
             Deadline deadline) {
-        Set<String> read = new HashSet<>(topics);
-        read.addAll(retryTopics);
-        Map<String, TopicDescription> existing =
-                admin.topics().describe(read, deadline).unless(Kind.MISSING);
         Map<TopicPartition, Long> own = offsets(admin, group, deadline);
         Map<TopicPartition, Long> committed = new HashMap<>();
         Map<TopicPartition, Long> finished = new HashMap<>();

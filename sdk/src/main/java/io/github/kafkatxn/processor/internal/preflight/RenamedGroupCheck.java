@@ -4,6 +4,7 @@ import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.processor.DatabaseTransform;
 import io.github.kafkatxn.result.PreflightProblem;
 import io.github.kafkatxn.result.PreflightProblem.Severity;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +32,10 @@ import org.apache.kafka.common.config.ConfigException;
  * <p>A group with any position is not new. Two services that share a database meet each new topic one after the other,
  * and the second must not stop. So the check covers all topics of a database before the first record, whose position
  * would hide a rename.
+ *
+ * <p>A renamed group takes the positions of its former groups. If one of them starts again, as in the rollback of a
+ * deployment, it is then the new group, and stops. Deleting the positions would leave the renamed group without
+ * protection until its first record.
  */
 public final class RenamedGroupCheck {
     /** The prefix of each refusal. */
@@ -46,8 +51,20 @@ public final class RenamedGroupCheck {
     private final Set<String> passedTopics = ConcurrentHashMap.newKeySet();
     private final Set<DatabaseTransform<?, ?>> passedTransforms = ConcurrentHashMap.newKeySet();
 
-    /** @param topics those that this group takes over from former groups */
-    private record Verdict(Set<String> topics, Optional<String> refusal) {}
+    /**
+     * @param topics the input topics that this group takes over from former groups
+     * @param taken the positions that each former group loses
+     * @param given the positions that this group gets
+     */
+    private record Verdict(
+            Set<String> topics,
+            Optional<String> refusal,
+            Map<String, Map<TopicIdPartition, Long>> taken,
+            Map<TopicIdPartition, Long> given) {
+        static Verdict withoutHandover(Optional<String> refusal) {
+            return new Verdict(Set.of(), refusal, Map.of(), Map.of());
+        }
+    }
 
     /** @param databaseOf the transform of an input topic; empty for other topics, and without a database */
     public RenamedGroupCheck(
@@ -80,20 +97,28 @@ public final class RenamedGroupCheck {
         }
         databaseOf.apply(topic).ifPresent(database -> {
             Set<String> groups = database.groupsWithPositions(topic);
-            if (!groups.contains(group)
-                    && (!passedTransforms.contains(database) || groups.stream().anyMatch(isFormerGroup))) {
+            if (groups.contains(group)) {
+                return;
+            }
+            if (!passedTransforms.contains(database) || groups.stream().anyMatch(isFormerGroup)) {
                 require(database);
             }
+            // A former group that still has positions in other topics does not look new.
+            database.requireNotHandedOver(group, topic);
         });
         passedTopics.add(topic);
     }
 
     /** The same for all topics that the processor applies to the database of this transform. */
     public void require(DatabaseTransform<?, ?> database) {
-        Verdict verdict = judge(database);
-        if (verdict.refusal.isPresent()) {
-            throw new ConfigException(verdict.refusal.get());
-        }
+        Verdict verdict;
+        do {
+            verdict = judge(database);
+            if (verdict.refusal.isPresent()) {
+                throw new ConfigException(verdict.refusal.get());
+            }
+            // Another lane or instance may have taken the positions meanwhile, or a former group has started again.
+        } while (!verdict.taken.isEmpty() && !database.handOver(verdict.taken, verdict.topics, group, verdict.given));
         passedTransforms.add(database);
         passedTopics.addAll(verdict.topics);
     }
@@ -173,11 +198,25 @@ public final class RenamedGroupCheck {
             }
         });
         if (!unknown.isEmpty()) {
-            return new Verdict(Set.of(), Optional.of(ofUnknownGroups(ofUnknown, unknown)));
+            return Verdict.withoutHandover(Optional.of(ofUnknownGroups(ofUnknown, unknown)));
         }
-        Optional<String> obstacle =
-                former.isEmpty() ? Optional.empty() : handover.obstacle(ofFormer, own.keySet(), former);
-        return new Verdict(ofFormer, obstacle.map(step -> ofFormerGroups(ofFormer, former.keySet(), step)));
+        if (former.isEmpty()) {
+            return Verdict.withoutHandover(Optional.empty());
+        }
+        GroupHandover.Result found = handover.examine(ofFormer, own.keySet(), former);
+        // Groups can share a retry topic, and the position of one can lie beyond the open retries of another.
+        boolean getsRetries = own.isEmpty()
+                && positions.keySet().stream().filter(isFormerGroup).count() == 1;
+        Map<TopicIdPartition, Long> given = new HashMap<>();
+        found.positions()
+                .values()
+                .forEach(rows -> rows.forEach((partition, next) -> given.merge(partition, next, Math::max)));
+        given.keySet().removeIf(partition -> !getsRetries && !ofFormer.contains(partition.topic()));
+        return new Verdict(
+                ofFormer,
+                found.obstacle().map(step -> ofFormerGroups(ofFormer, former.keySet(), step)),
+                found.positions(),
+                given);
     }
 
     /** {@return the topics with a position that this processor applies to the same database} */
