@@ -76,15 +76,13 @@ public record ConsumerRules(Owner owner, int consumers, String groupId, boolean 
         PropertyChecks.warnOfMisspeltNames(properties);
         Map<String, Object> complete = new HashMap<>(properties);
         DESERIALIZERS.forEach(name -> complete.put(name, ByteArrayDeserializer.class));
-        return Checks.parse("consumer", ConsumerConfig.configDef(), complete);
+        Map<String, Object> parsed = Checks.parse("consumer", ConsumerConfig.configDef(), complete);
+        checkLimits(properties, parsed);
+        return parsed;
     }
 
-    /**
-     * Checks the argument and the result of {@link #apply} for values with which a consumer hardly works.
-     *
-     * @throws IllegalArgumentException names such a value
-     */
-    public void checkLimits(Map<String, Object> properties, Map<String, Object> parsed) {
+    /** Refuses values that Kafka accepts, but with which a consumer hardly works. */
+    private void checkLimits(Map<String, Object> properties, Map<String, Object> parsed) {
         // Only the consumer would resolve the variable. Its owner would then read the offsets of another group.
         require(
                 !properties.containsKey(AbstractConfig.CONFIG_PROVIDERS_CONFIG) || !groupId.contains("${"),

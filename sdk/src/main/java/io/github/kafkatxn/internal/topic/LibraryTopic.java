@@ -38,6 +38,13 @@ public record LibraryTopic(TopicRole role, String name, Duration delay, List<Str
                 .toList();
     }
 
+    /** {@return the problems that forbid the use of the topic} They do not depend on its sources. */
+    public List<PreflightProblem> errors(TopicFacts actual) {
+        return problems(actual, List.of()).stream()
+                .filter(problem -> problem.severity() == Severity.ERROR)
+                .toList();
+    }
+
     @Override
     public String toString() {
         return role + " " + name;

@@ -36,12 +36,15 @@ public enum TopicRole {
             List.of(RECORD_SIZE),
             Map.of(RETENTION_BYTES_CONFIG, "-1")),
 
-    /** Released versions start with any dead-letter topic, so no need can be strict. */
+    /**
+     * Compaction would delete dead letters unnoticed. A small size limit loses none: a letter that does not fit is made
+     * smaller, or stops its program. The retention is the operator's choice.
+     */
     DEAD_LETTER(
             "dead-letter topic",
             Partitions.ONE,
-            List.of(),
-            List.of(NO_COMPACTION, RECORD_SIZE),
+            List.of(NO_COMPACTION),
+            List.of(RECORD_SIZE),
             Map.of(RETENTION_MS_CONFIG, "-1", RETENTION_BYTES_CONFIG, "-1")),
 
     /**

@@ -30,6 +30,9 @@ public abstract class PromiseContracts {
     class BrokenDeployment extends BrokenDeploymentContract {}
 
     @Nested
+    class DeadLetterTopic extends DeadLetterTopicContract {}
+
+    @Nested
     class OtherSystem extends OtherSystemContract {}
 
     @Nested

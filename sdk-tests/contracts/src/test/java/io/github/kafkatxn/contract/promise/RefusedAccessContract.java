@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.contract.support.Acls;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
+import io.github.kafkatxn.processor.RejectedRecordException;
 import io.github.kafkatxn.processor.StopReason;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
@@ -43,6 +44,24 @@ abstract class RefusedAccessContract extends PromiseFixture {
 
             assertThat(message).contains(topics.in());
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LIST_LOOP")
+    void deadLettersNeedNoAclForTheSettingsOfTheirTopic(ApplicationKind kind) {
+        Topics topics = topics(1);
+        feed(topics, 0, 3);
+        try (Acls acls = acls()) {
+            allowAllButTheInput(acls, topics);
+            acls.grant(ResourceType.TOPIC, topics.in(), AclOperation.READ);
+
+            start(withDefaults(kind, topics).on(topics.input(), (record, outputs) -> {
+                throw new RejectedRecordException("bad");
+            }));
+
+            awaitLagZero(topics);
+        }
+        assertThat(probe().committedValues(topics.deadLetters())).isEqualTo(topics.fed());
     }
 
     private Acls acls() {

@@ -107,17 +107,16 @@ abstract class LibraryTopicsContract extends ProcessorFixture {
         assertThat(get(probe().admin().listTopics().names())).doesNotContain(topics.in(), topics.deadLetters());
     }
 
-    @ParameterizedTest
-    @CsvSource({"cleanup.policy, compact, is compacted", "max.message.bytes, 5000, has max.message.bytes=5000"})
-    void anUnsafeDeadLetterTopicCausesWarningsButStillWorks(String name, String value, String warning) {
+    @Test
+    void aSmallDeadLetterTopicCausesWarningsButStillWorks() {
         Topics topics = topics(1);
-        configure(topics.deadLetters(), name, value);
+        configure(topics.deadLetters(), "max.message.bytes", "5000");
         feed(topics, 0, 1);
         Processor processor = create(withDefaults(topics).on(topics.input(), (record, outputs) -> {
             throw new RejectedRecordException("bad");
         }));
 
-        assertWarns(processor, "The dead-letter topic " + topics.deadLetters() + " " + warning);
+        assertWarns(processor, "The dead-letter topic " + topics.deadLetters() + " has max.message.bytes=5000");
         assertExactlyOnce(topics);
     }
 

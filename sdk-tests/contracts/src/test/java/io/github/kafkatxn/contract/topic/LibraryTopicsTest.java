@@ -22,6 +22,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Nested;
@@ -101,11 +102,19 @@ class LibraryTopicsTest {
         }
 
         @Test
-        void aCheckWithoutAResponseDoesNotPreventTheStart() {
+        void aCheckForWarningsWithoutAResponseDoesNotPreventTheStart() {
             Topics topics = topics(1);
             feed(topics, 0, 3);
-            FaultRule held =
-                    cluster().faults().on(ApiKey.DESCRIBE_CONFIGS).everyTime().hold();
+            FaultRule held = cluster()
+                    .faults()
+                    .on(ApiKey.DESCRIBE_CONFIGS)
+                    .where(
+                            DescribeConfigsRequestData.class,
+                            request -> request.resources().stream()
+                                    .anyMatch(
+                                            resource -> resource.resourceName().equals(topics.in())))
+                    .everyTime()
+                    .hold();
 
             start(copying(topics));
 

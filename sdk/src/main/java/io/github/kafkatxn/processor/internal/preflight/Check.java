@@ -7,8 +7,8 @@ import java.util.function.Consumer;
  * check adds its problems to the findings of its {@link CheckRun}. If it has no result, it throws the failure of the
  * answer. The number of its questions must not grow with the number of topics.
  *
- * <p>A processor that starts and works with a released version must still start. So a new check only warns, unless it
- * prevents a loss.
+ * <p>A refused start halts all records, also when an instance restarts in a crisis. So a check stops the start only if
+ * the processor cannot work, or could lose or duplicate records.
  */
 @SuppressWarnings("ImmutableEnumChecker") // The functions have no state.
 public enum Check {

@@ -3,7 +3,6 @@ package io.github.kafkatxn.processor.internal.preflight;
 import io.github.kafkatxn.internal.admin.Answer.Kind;
 import io.github.kafkatxn.internal.topic.LibraryTopic;
 import io.github.kafkatxn.internal.topic.TopicFacts;
-import io.github.kafkatxn.result.PreflightProblem.Severity;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -18,8 +17,8 @@ final class LibraryTopicCheck {
     private LibraryTopicCheck() {}
 
     /**
-     * Finds only the errors. These do not depend on the sources of a topic. Has no result while a broker does not know
-     * the settings of a topic that another one has described.
+     * Finds only the errors. Has no result while a broker does not know the settings of a topic that another one has
+     * described.
      */
     static void strictNeeds(CheckRun run) {
         Set<String> existing = run.requiredTopics().values().keySet();
@@ -29,9 +28,7 @@ final class LibraryTopicCheck {
         var facts = TopicFacts.fetch(
                 run.admin, strict.stream().map(LibraryTopic::name).toList(), run.deadline());
         for (LibraryTopic topic : strict) {
-            topic.problems(facts.of(topic.name()).get(), List.of()).stream()
-                    .filter(problem -> problem.severity() == Severity.ERROR)
-                    .forEach(run.findings::add);
+            topic.errors(facts.of(topic.name()).get()).forEach(run.findings::add);
         }
     }
 
