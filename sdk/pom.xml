@@ -194,7 +194,7 @@
       <!-- PIT plants defects, and lists those that no unit test or simulation notices in target/pit-reports. -->
       <id>mutations</id>
       <properties>
-        <mutations.classes>*.core.Run,*.core.Scheduler,*.core.Backlog,*.core.DeadLetterGuard*,*.core.FailureRun,*.core.Suspects*,*.core.ReservedRecords,*.core.Admission,*.core.OffsetRenewals,*.shell.OpenRun,*.internal.group.*,*.ClusterFailures,*.internal.failure.AccessRefusals,*.internal.failure.Fencing*,*.loop.internal.*</mutations.classes>
+        <mutations.classes>*.core.Run,*.core.Scheduler,*.core.Backlog,*.core.DeadLetterGuard*,*.core.FailureRun,*.core.Suspects*,*.core.ReservedRecords,*.core.Admission,*.core.OffsetRenewals,*.shell.OpenRun,*.internal.commit.*,*.internal.group.*,*.ClusterFailures,*.internal.failure.AccessRefusals,*.internal.failure.Fencing*,*.loop.internal.*</mutations.classes>
         <mutations.steps>200000</mutations.steps>
       </properties>
       <build>
@@ -220,6 +220,7 @@
                   <targetClasses>${mutations.classes}</targetClasses>
                   <targetTests>
                     <param>io.github.kafkatxn.internal.failure.*Test</param>
+                    <param>io.github.kafkatxn.internal.commit.*Test</param>
                     <param>io.github.kafkatxn.internal.group.*Test</param>
                     <param>io.github.kafkatxn.loop.*Test</param>
                     <param>io.github.kafkatxn.processor.internal.core.*Test</param>

@@ -2,8 +2,8 @@ package io.github.kafkatxn.loop.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.internal.group.CommitProof.Finding;
-import io.github.kafkatxn.internal.group.OffsetRenewal;
+import io.github.kafkatxn.internal.commit.CommitProof.Finding;
+import io.github.kafkatxn.internal.commit.OffsetRenewal;
 import io.github.kafkatxn.internal.group.OffsetReset;
 import io.github.kafkatxn.internal.group.PartitionStart;
 import io.github.kafkatxn.internal.group.PartitionStart.Reason;

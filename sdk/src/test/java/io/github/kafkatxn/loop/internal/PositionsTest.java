@@ -3,7 +3,7 @@ package io.github.kafkatxn.loop.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.github.kafkatxn.internal.group.OffsetRenewal;
+import io.github.kafkatxn.internal.commit.OffsetRenewal;
 import io.github.kafkatxn.internal.group.OffsetReset;
 import io.github.kafkatxn.internal.group.PartitionStart;
 import io.github.kafkatxn.internal.group.PartitionStart.Reason;

@@ -1,6 +1,6 @@
 package io.github.kafkatxn.processor.internal.core;
 
-import io.github.kafkatxn.internal.group.CommitProof;
+import io.github.kafkatxn.internal.commit.CommitProof;
 import io.github.kafkatxn.processor.StopReason.Kind;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Failed;
 import io.github.kafkatxn.processor.internal.core.CommitFact.Offsets;

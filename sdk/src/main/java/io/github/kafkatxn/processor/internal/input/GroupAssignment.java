@@ -1,6 +1,6 @@
 package io.github.kafkatxn.processor.internal.input;
 
-import io.github.kafkatxn.internal.group.RenewalSchedules;
+import io.github.kafkatxn.internal.commit.RenewalSchedules;
 import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.cluster.RecreatedTopicDetector;
 import io.github.kafkatxn.processor.internal.core.PartitionQueue;

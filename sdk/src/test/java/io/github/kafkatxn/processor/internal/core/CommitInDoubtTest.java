@@ -2,7 +2,7 @@ package io.github.kafkatxn.processor.internal.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.internal.group.CommitProof;
+import io.github.kafkatxn.internal.commit.CommitProof;
 import io.github.kafkatxn.internal.group.FirstStart;
 import java.util.List;
 import java.util.Map;

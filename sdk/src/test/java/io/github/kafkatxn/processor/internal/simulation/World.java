@@ -1,6 +1,6 @@
 package io.github.kafkatxn.processor.internal.simulation;
 
-import io.github.kafkatxn.internal.group.OffsetRenewal;
+import io.github.kafkatxn.internal.commit.OffsetRenewal;
 import io.github.kafkatxn.processor.TransformOrder;
 import io.github.kafkatxn.processor.internal.core.CoreSettings;
 import io.github.kafkatxn.processor.internal.core.PartitionRules;

@@ -1,9 +1,9 @@
-package io.github.kafkatxn.internal.group;
+package io.github.kafkatxn.internal.commit;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.internal.group.OffsetRenewal.Schedule;
+import io.github.kafkatxn.internal.commit.OffsetRenewal.Schedule;
 import java.util.Optional;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.junit.jupiter.api.Test;

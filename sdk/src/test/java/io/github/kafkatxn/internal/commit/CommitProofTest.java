@@ -1,9 +1,9 @@
-package io.github.kafkatxn.internal.group;
+package io.github.kafkatxn.internal.commit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.internal.group.CommitProof.Finding;
-import io.github.kafkatxn.internal.group.CommitProof.Witness;
+import io.github.kafkatxn.internal.commit.CommitProof.Finding;
+import io.github.kafkatxn.internal.commit.CommitProof.Witness;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,11 @@
-package io.github.kafkatxn.internal.group;
+package io.github.kafkatxn.internal.commit;
 
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.NotCoordinatorException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides what the offsets of a group prove about one transaction that has ended after its commit was sent. The client
@@ -42,7 +43,7 @@ public final class CommitProof {
     private int contradictions;
     private String contradiction = "";
 
-    /** The owner is "processor" or "loop", for the messages. */
+    /** The owner is "processor", "loop" or "producer", for the messages. */
     public CommitProof(String owner, boolean hasRecords) {
         this.owner = owner;
         this.hasRecords = hasRecords;
@@ -67,13 +68,22 @@ public final class CommitProof {
         for (Witness witness : witnesses) {
             OffsetAndMetadata ofGroup = offsets.get(witness.partition);
             if ((ofGroup == null ? -1 : ofGroup.offset()) < witness.committedBefore) {
-                contradiction = "the group coordinator reports "
-                        + (ofGroup == null ? "no offset" : "offset " + ofGroup.offset()) + " for " + witness.partition
-                        + ", although this " + owner + " has committed offset " + witness.committedBefore;
-                return ++contradictions < MAX_CONTRADICTIONS ? Finding.CONTRADICTED : Finding.OFFSETS_LOST;
+                return contradicted(witness.partition, ofGroup, witness.committedBefore);
             }
         }
         return Finding.NOT_COMMITTED;
+    }
+
+    /**
+     * The broker that has acknowledged the last offsets of the member lacks an earlier commit of that member.
+     *
+     * @return {@link Finding#CONTRADICTED} or {@link Finding#OFFSETS_LOST}
+     */
+    public Finding contradicted(TopicPartition partition, @Nullable OffsetAndMetadata ofGroup, long committedBefore) {
+        contradiction = "the group coordinator reports "
+                + (ofGroup == null ? "no offset" : "offset " + ofGroup.offset()) + " for " + partition
+                + ", although this " + owner + " has committed offset " + committedBefore;
+        return ++contradictions < MAX_CONTRADICTIONS ? Finding.CONTRADICTED : Finding.OFFSETS_LOST;
     }
 
     private boolean matches(List<Witness> witnesses, Map<TopicPartition, OffsetAndMetadata> offsets) {

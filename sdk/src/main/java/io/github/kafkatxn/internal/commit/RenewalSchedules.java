@@ -1,6 +1,6 @@
-package io.github.kafkatxn.internal.group;
+package io.github.kafkatxn.internal.commit;
 
-import io.github.kafkatxn.internal.group.OffsetRenewal.Schedule;
+import io.github.kafkatxn.internal.commit.OffsetRenewal.Schedule;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

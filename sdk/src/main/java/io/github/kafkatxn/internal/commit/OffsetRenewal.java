@@ -1,4 +1,4 @@
-package io.github.kafkatxn.internal.group;
+package io.github.kafkatxn.internal.commit;
 
 import java.time.Duration;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;

@@ -1,0 +1,8 @@
+/**
+ * The rules about committed offsets that {@code Transaction.poll}, the loops and the processor share. They have no
+ * client and no clock. Not part of the public API.
+ */
+@NullMarked
+package io.github.kafkatxn.internal.commit;
+
+import org.jspecify.annotations.NullMarked;
