@@ -17,6 +17,7 @@ final class ApplicationState {
     final OffsetHistory history = new OffsetHistory();
     final PolledConsumers consumers;
     final Checkpoints.History checkpoints = new Checkpoints.History();
+    final UnreadFailures unreadFailures = new UnreadFailures();
     final ImplicitAborts aborts = new ImplicitAborts();
     final ReplacementPauses pauses = new ReplacementPauses();
 

@@ -29,7 +29,7 @@ final class CurrentClient<K, V> {
     private static final Duration SHORT_CLOSE = Duration.ofSeconds(1);
 
     /** The parts of a producer that {@code recreate()} replaces. */
-    record Client<K, V>(BareProducer<K, V> bare, Checkpoints checkpoints, UnreadFailures unread) {}
+    record Client<K, V>(BareProducer<K, V> bare, Checkpoints checkpoints) {}
 
     /** A client that is not ready yet. The latch ends the pause before its init. */
     private record Successor<K, V>(BareProducer<K, V> bare, CountDownLatch closed) {}
@@ -57,7 +57,7 @@ final class CurrentClient<K, V> {
     }
 
     private Client<K, V> clientOf(BareProducer<K, V> bare) {
-        return new Client<>(bare, new Checkpoints(state.checkpoints), new UnreadFailures());
+        return new Client<>(bare, new Checkpoints(state.checkpoints));
     }
 
     Client<K, V> get() {
@@ -72,7 +72,7 @@ final class CurrentClient<K, V> {
             closedAsOld = true;
             return TxnResult.failure(closedAsOld(operation));
         }
-        now.unread.ignored().ifPresent(now.bare::retire);
+        state.unreadFailures.ignored().ifPresent(now.bare::retire);
         return work.apply(now);
     }
 
@@ -112,6 +112,8 @@ final class CurrentClient<K, V> {
 
     private Optional<TxnError> replace(BareProducer<K, V> old) {
         ProducerSettings settings = old.settings();
+        // First, because the owner of an open transaction learns only later that this call has failed its commit.
+        state.unreadFailures.clear();
         old.close(SHORT_CLOSE)
                 .error()
                 .ifPresent(error -> LOG.warn("{}: {}", settings.transactionalId(), error.description()));
@@ -148,6 +150,7 @@ final class CurrentClient<K, V> {
         synchronized (this) {
             successor = null;
             if (ready) {
+                state.consumers.clientReplaced();
                 client = clientOf(next);
                 replacedBy = Thread.currentThread();
             }

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.Metadata;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -22,17 +23,26 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what a {@link KafkaConsumer} of the application has no API for. It changes nothing, and never waits. It does
- * not keep the consumer alive, so the caller must hold the consumer during each call.
+ * Reads what a {@link KafkaConsumer} of the application has no API for. It changes no behaviour, and never waits. It
+ * does not keep the consumer alive, so the caller must hold the consumer during each call.
  */
 public final class ConsumerState {
+    private static final AtomicLong MARKS = new AtomicLong();
+
     private final List<String> neededSettings = new ArrayList<>();
 
-    // These two lead to the rebalance listener, which usually refers to its consumer.
+    // These three lead to the rebalance listener, which usually refers to its consumer.
     private final WeakReference<SubscriptionState> subscriptions;
     private final WeakReference<Metadata> metadata;
+    private final WeakReference<Object> pollMetrics;
 
     private final Field epochOfPosition;
+
+    /** Each poll sets this field at its start, and reads it only at its end. It is 0 before the first poll. */
+    private final Field pollStart;
+
+    /** Differs from each time, and from the marks of other producers that poll the same consumer. */
+    private final long mark = MARKS.decrementAndGet();
 
     /**
      * The offset of the next record that a consumer returns.
@@ -55,6 +65,9 @@ public final class ConsumerState {
         this.metadata = new WeakReference<>((Metadata) read(delegate, "metadata"));
         this.epochOfPosition = FetchPosition.class.getDeclaredField("offsetEpoch");
         epochOfPosition.setAccessible(true);
+        Object metrics = read(delegate, "kafkaConsumerMetrics");
+        this.pollMetrics = new WeakReference<>(metrics);
+        this.pollStart = field(metrics, "pollStartMs");
 
         Object committer = ConsumerInternals.isClassic(delegate) ? read(delegate, "coordinator") : delegate;
         if (field(committer, "autoCommitEnabled").getBoolean(committer)) {
@@ -70,6 +83,8 @@ public final class ConsumerState {
         }
         // If a later client lacks one of these methods, fail here instead of in a poll.
         position(new TopicPartition("", 0));
+        awaitsReset(new TopicPartition("", 0));
+        hasPolledSinceNote();
         topicId("");
         cluster();
     }
@@ -88,6 +103,37 @@ public final class ConsumerState {
         try {
             // A poll notes the leader epoch of the last record batch, and a seek to a plain offset has none.
             return new Position(position.offset, Optional.empty().equals(epochOfPosition.get(position)));
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException("the field was made accessible", e);
+        }
+    }
+
+    /** {@return whether a partition has no position, because the consumer looks for its beginning or its end} */
+    public boolean awaitsReset(TopicPartition partition) {
+        try {
+            return Objects.requireNonNull(subscriptions.get()).isOffsetResetNeeded(partition);
+        } catch (IllegalStateException notAssigned) {
+            return false;
+        }
+    }
+
+    /** Call this after a poll, and never in a rebalance listener. */
+    public void notePoll() {
+        try {
+            pollStart.setLong(pollMetrics.get(), mark);
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException("the field was made accessible", e);
+        }
+    }
+
+    /**
+     * {@return whether a poll has begun since {@link #notePoll}, or else since the consumer was created} Nothing else
+     * tells a seek with a leader epoch from a poll.
+     */
+    public boolean hasPolledSinceNote() {
+        try {
+            long start = pollStart.getLong(pollMetrics.get());
+            return start != mark && start != 0;
         } catch (IllegalAccessException e) {
             throw new IllegalStateException("the field was made accessible", e);
         }

@@ -80,18 +80,25 @@ public final class HiddenFailures {
         return hidden.isEmpty() ? headers : new WatchedHeaders(headers, hidden);
     }
 
-    /**
-     * {@return a record that a Kafka consumer has deserialized, or a copy with watched headers} The consumer gives a
-     * missing key or value the size -1.
-     */
+    /** {@return whether a Kafka consumer has turned bytes into null} It gives a missing key or value the size -1. */
+    public static boolean mayHide(ConsumerRecord<?, ?> record) {
+        return keyVanished(record) || valueVanished(record);
+    }
+
+    private static boolean keyVanished(ConsumerRecord<?, ?> record) {
+        return record.key() == null && record.serializedKeySize() >= 0;
+    }
+
+    private static boolean valueVanished(ConsumerRecord<?, ?> record) {
+        return record.value() == null && record.serializedValueSize() >= 0;
+    }
+
+    /** {@return a record that a Kafka consumer has deserialized, or a copy with watched headers} */
     public static <K, V> ConsumerRecord<K, V> watch(ConsumerRecord<K, V> record) {
         if (record.headers() instanceof WatchedHeaders) {
             return record;
         }
-        Headers headers = watch(
-                record.headers(),
-                record.key() == null && record.serializedKeySize() >= 0,
-                record.value() == null && record.serializedValueSize() >= 0);
+        Headers headers = watch(record.headers(), keyVanished(record), valueVanished(record));
         return headers instanceof WatchedHeaders
                 ? RecordData.with(record, record.key(), record.value(), headers)
                 : record;

@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.RetriableException;
@@ -61,9 +62,26 @@ public final class StableOffsets implements AutoCloseable {
      */
     public Map<TopicPartition, OffsetAndMetadata> fetch(
             Node coordinator, String group, Collection<TopicPartition> partitions, Deadline deadline) {
+        return fetch(coordinator, group, partitions, true, deadline);
+    }
+
+    /** The same, but it ignores the offsets of open transactions, and does not wait for them. */
+    public Map<TopicPartition, OffsetAndMetadata> fetchDespiteTransactions(
+            Node coordinator, String group, Collection<TopicPartition> partitions, Deadline deadline) {
+        return fetch(coordinator, group, partitions, false, deadline);
+    }
+
+    /** {@return whether the coordinator knows a topic with this id} A broker before Apache Kafka 4.1 confirms none. */
+    public boolean confirms(Node coordinator, String group, String topic, Uuid id, Deadline deadline) {
+        return TopicIdCheck.unconfirmed(connections, coordinator, group, Map.of(topic, id), deadline)
+                .isEmpty();
+    }
+
+    private Map<TopicPartition, OffsetAndMetadata> fetch(
+            Node coordinator, String group, Collection<TopicPartition> partitions, boolean stable, Deadline deadline) {
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
         retries.run(
-                () -> read(send(coordinator, group, partitions, deadline), offsets),
+                () -> read(send(coordinator, group, partitions, stable, deadline), offsets),
                 last -> new TimeoutException("an open transaction still contains offsets of " + partitions, last),
                 cause -> {},
                 deadline);
@@ -71,7 +89,7 @@ public final class StableOffsets implements AutoCloseable {
     }
 
     private OffsetFetchResponseGroup send(
-            Node coordinator, String group, Collection<TopicPartition> partitions, Deadline deadline) {
+            Node coordinator, String group, Collection<TopicPartition> partitions, boolean stable, Deadline deadline) {
         List<OffsetFetchRequestTopics> topics = partitions.stream()
                 .collect(Collectors.groupingBy(
                         TopicPartition::topic, Collectors.mapping(TopicPartition::partition, Collectors.toList())))
@@ -81,7 +99,7 @@ public final class StableOffsets implements AutoCloseable {
                         new OffsetFetchRequestTopics().setName(topic.getKey()).setPartitionIndexes(topic.getValue()))
                 .toList();
         OffsetFetchRequestData request = new OffsetFetchRequestData()
-                .setRequireStable(true)
+                .setRequireStable(stable)
                 .setGroups(
                         List.of(new OffsetFetchRequestGroup().setGroupId(group).setTopics(topics)));
         OffsetFetchResponse response = (OffsetFetchResponse) connections

@@ -113,7 +113,7 @@ class PolledRecordsTest {
         Map<TopicPartition, List<ConsumerRecord<String, String>>> lists = new LinkedHashMap<>();
         lists.put(FIRST, list(FIRST, first));
         lists.put(SECOND, list(SECOND, second));
-        return PolledRecords.of(new ConsumerRecords<>(lists, Map.of()), Map.of());
+        return PolledRecords.of(new ConsumerRecords<>(lists, Map.of()));
     }
 
     private static List<ConsumerRecord<String, String>> list(TopicPartition partition, List<String> values) {

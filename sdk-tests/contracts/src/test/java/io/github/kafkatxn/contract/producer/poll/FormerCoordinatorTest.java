@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.producer.poll.Payer.Mishap;
@@ -16,6 +17,8 @@ import io.github.kafkatxn.producer.Consumers;
 import io.github.kafkatxn.result.TxnException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.HeartbeatResponseData;
@@ -23,9 +26,11 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The consumer reports lower offsets than the producer has committed. Only a reset of the group may cause a replay. */
@@ -59,6 +64,113 @@ class FormerCoordinatorTest extends PollFixture {
         pay("c");
 
         assertThat(payer.payments()).containsExactly("a", "b", "c");
+    }
+
+    /** Only the new coordinator knows of the commit, and it cannot answer yet. */
+    @ParameterizedTest
+    @EnumSource(names = {"COORDINATOR_LOAD_IN_PROGRESS", "COORDINATOR_NOT_AVAILABLE"})
+    void aPollAsksAgainIfTheLastWriterIsLoading(Errors error) {
+        assertWaitsForTheWriter(question -> question.answerWith(error));
+    }
+
+    @Test
+    @Tag("exhaustive")
+    void aPollAsksAgainIfTheLastWriterHasAnOpenTransaction() {
+        assertWaitsForTheWriter(question -> question.changeAnswer(
+                OffsetFetchResponseData.class,
+                answer ->
+                        partitionsOf(answer).forEach(each -> each.setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code()))));
+    }
+
+    private void assertWaitsForTheWriter(Function<Fault, FaultRule> refusal) {
+        start("classic", false);
+        pay("a");
+        replaceCoordinatorUnnoticed();
+        FaultRule refused = refusal.apply(questionsToCoordinator());
+        payer.order("b");
+        payer.meet(Mishap.DOUBT_COMMITTED);
+
+        payer.repeatUntil(step, () -> refused.hits() > 0);
+        refused.remove();
+
+        payer.assertPays("a", "b");
+    }
+
+    /** That error can last, and the consumer has the right answer from the next coordinator. */
+    @Test
+    void aPollDoesNotWaitForALastWriterWithAnotherError() {
+        start("classic", false);
+        pay("a");
+        payer.order("b");
+        payer.meet(Mishap.DOUBT_COMMITTED);
+        kafka.awaitLagZero(GROUP, "orders");
+        FaultRule refused = questionsToCoordinator().clientId("writer").answerWith(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+
+        payer.assertPays("a", "b");
+        assertThat(refused.hits()).isPositive();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 1, offset 1", "false, -1, no offset", "true, 1, offset 1"})
+    void aGroupThatLosesOffsetsDuringADoubtStopsTheProgram(boolean rewinds, long offset, String reported) {
+        start("classic", rewinds);
+        pay("a");
+        pay("b");
+        kafka.awaitLagZero(GROUP, "orders");
+        questionsToCoordinator()
+                .changeAnswer(
+                        OffsetFetchResponseData.class,
+                        answer -> partitionsOf(answer)
+                                .forEach(each -> each.setCommittedOffset(offset).setErrorCode((short) 0)));
+        payer.strike(Mishap.DOUBT_COMMITTED);
+
+        assertThatThrownBy(() -> {
+                    pay("c");
+                    pay("d");
+                })
+                .hasMessageContainingAll(reported + " for orders-0", "has committed offset 2", "set the offsets");
+        assertThat(payer.payments()).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    void aDoubtAfterTheProgramHasCommittedALowerOffsetDoesNotStop() {
+        start("classic", false);
+        pay("a");
+        pay("b");
+        kafka.awaitLagZero(GROUP, "orders");
+        payer.consumer.commitSync(Map.of(ORDERS, new OffsetAndMetadata(1)));
+        payer.consumer.seek(ORDERS, 1);
+
+        payer.meet(Mishap.DOUBT_NOT_COMMITTED);
+
+        payer.assertPays("a", "b", "b");
+    }
+
+    @Test
+    void aDoubtAboutATopicThatIsThenRecreatedDoesNotStop() {
+        start("classic", false);
+        pay("a");
+        payer.order("b");
+        payer.meet(Mishap.DOUBT_COMMITTED);
+        kafka.awaitLagZero(GROUP, "orders");
+        get(payer.admin.deleteTopics(List.of("orders")).all());
+        kafka.createTopics("orders:1");
+        payer.order("c", "d");
+
+        payer.assertPays("a", "b", "c", "d");
+    }
+
+    private Fault questionsToCoordinator() {
+        return kafka.faults()
+                .on(ApiKey.OFFSET_FETCH)
+                .node(kafka.leader(kafka.groupPartition(GROUP)))
+                .everyTime();
+    }
+
+    private static Stream<OffsetFetchResponsePartitions> partitionsOf(OffsetFetchResponseData answer) {
+        return answer.groups().stream()
+                .flatMap(group -> group.topics().stream())
+                .flatMap(topic -> topic.partitions().stream());
     }
 
     @Test
@@ -106,6 +218,7 @@ class FormerCoordinatorTest extends PollFixture {
     }
 
     private void start(String membership, boolean rewinds) {
+        payer.settings.property("client.id", "writer");
         payer.start(membership);
         step = rewinds ? this::stepWithRewind : payer::step;
     }

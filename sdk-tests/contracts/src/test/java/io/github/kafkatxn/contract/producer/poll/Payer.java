@@ -19,13 +19,16 @@ import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.BiConsumer;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -44,6 +47,7 @@ final class Payer implements AutoCloseable {
     static final String GROUP = "payers";
     static final String UNREADABLE = "unreadable";
     static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+    static final TopicPartition MORE_ORDERS = new TopicPartition("more-orders", 0);
     static final Duration POLL = Duration.ofMillis(50);
 
     final Map<String, Object> properties = new HashMap<>();
@@ -51,6 +55,7 @@ final class Payer implements AutoCloseable {
     final List<TxnError> errors = new ArrayList<>();
     final Admin admin;
     private final ReferenceCluster kafka;
+    List<TopicPartition> inputs = List.of(ORDERS);
     Consumer<String, String> consumer;
     TransactionalProducer<String, String> producer;
 
@@ -90,24 +95,74 @@ final class Payer implements AutoCloseable {
             return value;
         });
         if (membership.equals("assign")) {
-            consumer.assign(List.of(ORDERS));
+            consumer.assign(inputs);
         } else {
-            consumer.subscribe(List.of(ORDERS.topic()));
+            consumer.subscribe(topics());
         }
     }
 
+    private List<String> topics() {
+        return inputs.stream().map(TopicPartition::topic).toList();
+    }
+
+    /** Call this before the start. */
+    Payer withTwoInputs() {
+        inputs = List.of(ORDERS, MORE_ORDERS);
+        return this;
+    }
+
     /** Hides the consumer behind a proxy, as tracing libraries do. */
-    @SuppressWarnings("unchecked")
     void wrapConsumer() {
+        wrapConsumer((method, result) -> {});
+    }
+
+    /** @param afterCall receives the name and the result of each call */
+    @SuppressWarnings("unchecked")
+    void wrapConsumer(BiConsumer<String, Object> afterCall) {
         Consumer<String, String> real = consumer;
         consumer = (Consumer<String, String>) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Consumer.class}, (proxy, method, arguments) -> {
                     try {
-                        return method.invoke(real, arguments);
+                        Object result = method.invoke(real, arguments);
+                        afterCall.accept(method.getName(), result);
+                        return result;
                     } catch (InvocationTargetException e) {
                         throw e.getCause();
                     }
                 });
+    }
+
+    /** Subscribes with a listener that runs this code when the consumer gives up partitions. */
+    void onRevoke(Runnable code) {
+        consumer.subscribe(topics(), new ConsumerRebalanceListener() {
+            @Override
+            public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+                code.run();
+            }
+
+            @Override
+            public void onPartitionsAssigned(Collection<TopicPartition> partitions) {}
+        });
+    }
+
+    /** Polls in a transaction until the classic consumer has joined its group again. */
+    void rebalance(Transaction<String, String> transaction) {
+        int generation = consumer.groupMetadata().generationId();
+        consumer.enforceRebalance();
+        repeatUntil(
+                () -> pay(transaction, transaction.poll(consumer, POLL)),
+                () -> consumer.groupMetadata().generationId() > generation);
+    }
+
+    void recreate() {
+        retry(producer::recreate).orElseThrow();
+    }
+
+    /** Runs the program until it has followed the action of a failure. */
+    void meet(Mishap fault) {
+        int earlier = errors.size();
+        strike(fault);
+        repeatUntil(this::step, () -> errors.size() > earlier);
     }
 
     void order(String... values) {
@@ -136,7 +191,7 @@ final class Payer implements AutoCloseable {
             throw failure;
         }
         if (failure.error().action() == Action.RECREATE) {
-            producer = retry(producer::recreate).orElseThrow();
+            recreate();
         }
     }
 

@@ -17,7 +17,7 @@ abstract class PollFixture {
     @BeforeEach
     void createTopics(ReferenceCluster cluster) {
         kafka = cluster;
-        kafka.createTopics("orders:1", "payments:1");
+        kafka.createTopics("orders:1", "more-orders:1", "payments:1");
         payer = new Payer(kafka, "payer");
     }
 

@@ -1,10 +1,13 @@
 package io.github.kafkatxn.contract.producer.poll;
 
+import static io.github.kafkatxn.contract.producer.poll.Payer.MORE_ORDERS;
 import static io.github.kafkatxn.contract.producer.poll.Payer.ORDERS;
 import static io.github.kafkatxn.contract.producer.poll.Payer.POLL;
+import static io.github.kafkatxn.contract.producer.poll.Payer.UNREADABLE;
 import static io.github.kafkatxn.contract.producer.poll.Payer.pay;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.groupMetadata;
+import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -15,38 +18,77 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener;
+import io.github.kafkatxn.producer.TransactionListener.Outcome;
 import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnException;
+import java.lang.ref.WeakReference;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.MockConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.WakeupException;
+import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code Transaction.poll} refuses the programs that would lose records. A right program stands beside each one. */
 @WithKafka(properties = PollFixture.NO_DELAY)
 class PollGuardsTest extends PollFixture {
     @ParameterizedTest
-    @ValueSource(strings = {"classic", "consumer"})
-    void kafkasDefaultsAreRefusedAtOnceWithAllThreeEdits(String protocol) {
+    @CsvSource({"classic, 0", "consumer, 0", "classic, 1", "consumer, 2"})
+    void kafkasDefaultsAreRefusedAtOnceWithAllThreeEdits(String protocol, int wrappers) {
         payer.properties.keySet().removeAll(Set.of("enable.auto.commit", "isolation.level", "auto.offset.reset"));
         payer.start(protocol);
+        for (int i = 0; i < wrappers; i++) {
+            payer.wrapConsumer();
+        }
 
         assertThatIllegalArgumentException()
                 .isThrownBy(payer::step)
                 .withMessageContainingAll(
                         "enable.auto.commit=false", "isolation.level=read_committed", "auto.offset.reset=earliest");
         assertThat(kafka.requests().on(ApiKey.FETCH).list()).isEmpty();
+    }
+
+    @Test
+    @SuppressWarnings("unchecked")
+    void theSettingsOfASecondConsumerInAWrapperDoNotCount() {
+        Consumer<String, String> main = payer.start("assign").consumer;
+        try (Consumer<String, String> lookups = new KafkaConsumer<>(
+                Map.of("bootstrap.servers", kafka.bootstrapServers()),
+                new StringDeserializer(),
+                new StringDeserializer())) {
+            payer.consumer = (Consumer<String, String>) Proxy.newProxyInstance(
+                    getClass().getClassLoader(), new Class<?>[] {Consumer.class}, (proxy, method, arguments) -> {
+                        try {
+                            return method.invoke(method.getName().equals("listTopics") ? lookups : main, arguments);
+                        } catch (InvocationTargetException e) {
+                            throw e.getCause();
+                        }
+                    });
+
+            payer.assertPays();
+        }
     }
 
     @Test
@@ -114,6 +156,24 @@ class PollGuardsTest extends PollFixture {
         assertThat(payer.payments()).containsExactly("a");
     }
 
+    @Test
+    void kafkasOwnMockConsumerReceivesTheOffsetsOfACommit() {
+        payer.connect();
+        var mock = new MockConsumer<String, String>("earliest");
+        mock.assign(List.of(ORDERS));
+        mock.updateBeginningOffsets(Map.of(ORDERS, 0L));
+        payer.consumer = mock;
+        payer.strike(Payer.Mishap.ABORT);
+
+        for (int i = 0; i < 2; i++) {
+            mock.addRecord(new ConsumerRecord<>("orders", 0, 0, "key", "a"));
+            payer.step();
+        }
+
+        assertThat(payer.payments()).containsExactly("a");
+        assertThat(mock.committed(Set.of(ORDERS)).get(ORDERS).offset()).isOne();
+    }
+
     private static ConsumerGroupMetadata withoutMember() {
         return groupMetadata(Payer.GROUP, -1, "");
     }
@@ -128,28 +188,128 @@ class PollGuardsTest extends PollFixture {
                 }
             }
 
-            assertStops(transaction, "offset 0 of orders-0", "without a break");
+            assertStops(transaction, "offset 0 of orders-0", "call abort() instead of commit()");
         }
 
         payer.assertPays("a");
     }
 
+    /** A program that commits a part of a poll would lose the rest, so even the right offset is refused. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void offsetsOfTheProgramForAPolledConsumerStopTheCommit(boolean beforeThePoll) {
+        payer.start("assign").order("a");
+        Map<TopicPartition, OffsetAndMetadata> own = Map.of(ORDERS, new OffsetAndMetadata(1));
+        try (var transaction = payer.begin()) {
+            if (beforeThePoll) {
+                payer.consumer.pause(Set.of(ORDERS));
+                transaction.sendOffsetsToTransaction(own, withoutMember());
+            }
+            pay(
+                    transaction,
+                    beforeThePoll ? transaction.poll(payer.consumer, Duration.ZERO) : payer.awaitRecords(transaction));
+            if (!beforeThePoll) {
+                transaction.sendOffsetsToTransaction(own, withoutMember());
+            }
+
+            assertStops(transaction, "delete that call", "consumer.poll");
+        }
+        payer.consumer.resume(Set.of(ORDERS));
+
+        payer.assertPays("a");
+    }
+
     @Test
-    void offsetsOfTheProgramMustBeThoseOfThePoll() {
+    void offsetsOfAnotherGroupOrPartitionAreCommittedBesideAPoll() {
         payer.start("assign").order("a");
         try (var transaction = payer.begin()) {
             pay(transaction, payer.awaitRecords(transaction));
-            transaction.sendOffsetsToTransaction(Map.of(ORDERS, new OffsetAndMetadata(0)), withoutMember());
-
-            assertStops(transaction, "offset 0 for orders-0");
-        }
-        try (var transaction = payer.begin()) {
-            pay(transaction, payer.awaitRecords(transaction));
-            transaction.sendOffsetsToTransaction(Map.of(ORDERS, new OffsetAndMetadata(1, "own")), withoutMember());
+            transaction.sendOffsetsToTransaction(
+                    Map.of(ORDERS, new OffsetAndMetadata(1)), groupMetadata("mirror", -1, ""));
+            transaction.sendOffsetsToTransaction(Map.of(MORE_ORDERS, new OffsetAndMetadata(0)), withoutMember());
             transaction.commit().orElseThrow();
         }
 
-        assertThat(payer.consumer.committed(Set.of(ORDERS))).containsValue(new OffsetAndMetadata(1, "own"));
+        assertThat(kafka.state().offsets("mirror")).hasSize(1);
+        payer.assertPays("a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aFailureThatADeserializerHidesStopsTheCommitUnlessTheCodeAsksForIt(boolean asks) {
+        String header = "springDeserializerExceptionValue";
+        payer.connect();
+        payer.consumer = new KafkaConsumer<>(payer.properties, new StringDeserializer(), new StringDeserializer() {
+            @Override
+            public String deserialize(String topic, Headers headers, ByteBuffer data) {
+                if (data != null) {
+                    headers.add(header, new byte[1]);
+                }
+                return null;
+            }
+        });
+        payer.consumer.assign(List.of(ORDERS));
+        payer.order((String) null);
+        payer.repeatUntil(payer::step, () -> payer.payments().size() == 1); // A real tombstone passes.
+        payer.order(UNREADABLE);
+
+        try (var transaction = payer.begin()) {
+            for (var order : payer.awaitRecords(transaction)) {
+                boolean bad = asks && order.headers().lastHeader(header) != null;
+                var unused = transaction.send(new ProducerRecord<>("payments", bad ? "letter" : order.value()));
+            }
+            assertThat(transaction.poll(payer.consumer, Duration.ZERO)).isEmpty();
+
+            if (asks) {
+                transaction.commit().orElseThrow();
+                assertThat(payer.payments()).containsExactly(null, "letter");
+            } else {
+                assertStops(transaction, "orders-0 offset 1", "Remove the ErrorHandlingDeserializer");
+            }
+        }
+    }
+
+    @Test
+    void aTransactionKeepsNoPollThatTheCodeHasFinished() {
+        payer.start("assign").order("a");
+        try (var transaction = payer.begin()) {
+            var first = new WeakReference<>(
+                    payer.awaitRecords(transaction).iterator().next());
+            payer.order("b");
+            payer.awaitRecords(transaction);
+            transaction.poll(payer.consumer, Duration.ZERO);
+
+            payer.repeatUntil(System::gc, () -> first.get() == null);
+            assertStops(transaction, "offset 1 of orders-0");
+        }
+    }
+
+    @Test
+    void aWakeupDuringTheCommitReachesTheNextPoll() {
+        payer.start("assign").orderAndPay("a");
+        try (var transaction = payer.begin()) {
+            transaction.poll(payer.consumer, Duration.ZERO);
+            payer.order("b");
+            payer.await(() -> payer.consumer.poll(POLL));
+            payer.consumer.commitSync();
+            payer.consumer.wakeup();
+
+            assertThat(error(transaction.commit()).cause()).isInstanceOf(WakeupException.class);
+        }
+
+        assertThatThrownBy(payer::step).isInstanceOf(WakeupException.class);
+    }
+
+    /** Each position of a wrapper may come from a direct poll. */
+    @Test
+    void aPositionBehindDeletedRecordsSkipsNothing() {
+        payer.start("assign").order("deleted", "a");
+        get(payer.admin
+                .deleteRecords(Map.of(ORDERS, RecordsToDelete.beforeOffset(1)))
+                .all());
+        payer.wrapConsumer();
+        assertThat(payer.consumer.position(ORDERS)).isOne();
+
         payer.assertPays("a");
     }
 
@@ -188,16 +348,23 @@ class PollGuardsTest extends PollFixture {
         payer.assertPays("a", "b");
     }
 
-    @Test
-    void aNewProducerThatIsNoSuccessorDoesNotSkipTheRecordsOfAFailure() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aNewProducerThatIsNoSuccessorDoesNotSkipTheRecordsOfAFailure(boolean closesTransaction) {
         payer.start("assign").order("a");
-        try (var transaction = payer.begin()) {
-            payer.awaitRecords(transaction);
+        var transaction = payer.begin();
+        payer.awaitRecords(transaction);
+        if (closesTransaction) {
+            transaction.close();
         }
         payer.producer.close();
         payer.connect();
 
-        assertThatIllegalStateException().isThrownBy(payer::step).withMessageContaining("recreate()");
+        if (closesTransaction) {
+            payer.assertPays("a");
+        } else {
+            assertThatIllegalStateException().isThrownBy(payer::step).withMessageContaining("recreate()");
+        }
     }
 
     @Test

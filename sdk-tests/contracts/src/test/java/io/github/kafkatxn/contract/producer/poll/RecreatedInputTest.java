@@ -1,5 +1,7 @@
 package io.github.kafkatxn.contract.producer.poll;
 
+import static io.github.kafkatxn.contract.producer.poll.Payer.MORE_ORDERS;
+import static io.github.kafkatxn.contract.producer.poll.Payer.ORDERS;
 import static io.github.kafkatxn.contract.producer.poll.Payer.pay;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
@@ -43,6 +45,22 @@ class RecreatedInputTest extends PollFixture {
 
         payer.assertPays("a");
         assertThat(lost.hits()).isOne();
+        assertThat(payer.errors).isEmpty();
+    }
+
+    @Test
+    void aTopicThatWasRecreatedWhileTheConsumerHadOtherOnesFailsNoTransaction() {
+        payer.start("assign").consumer.position(ORDERS);
+        payer.step();
+        payer.consumer.assign(List.of(MORE_ORDERS));
+        payer.consumer.position(MORE_ORDERS);
+        payer.step();
+        get(payer.admin.deleteTopics(List.of("orders")).all());
+        kafka.createTopics("orders:1");
+
+        payer.consumer.assign(List.of(ORDERS));
+
+        payer.assertPays();
         assertThat(payer.errors).isEmpty();
     }
 

@@ -1,0 +1,53 @@
+package io.github.kafkatxn.producer.internal.poll;
+
+import io.github.kafkatxn.internal.client.ConsumerState;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.ClusterResourceListener;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+
+/** The ids that the topics of a consumer had when it got its positions in them. Only the thread that polls uses it. */
+final class PolledTopics {
+    private final @Nullable ConsumerState state;
+    private final Map<String, Uuid> ids = new HashMap<>();
+    private Set<TopicPartition> assigned = Set.of();
+
+    /** @param state null if the consumer hides it. It then reveals no ids */
+    PolledTopics(@Nullable ConsumerState state) {
+        this.state = state;
+    }
+
+    /** An idle topic needs its id too, because the position in it is wrong once it is recreated. */
+    void polled(Set<TopicPartition> now, Set<TopicPartition> inTransaction) {
+        if (state == null) {
+            return;
+        }
+        if (!now.equals(assigned)) {
+            assigned = now;
+            Set<String> used = new HashSet<>();
+            now.forEach(partition -> used.add(partition.topic()));
+            inTransaction.forEach(partition -> used.add(partition.topic()));
+            ids.keySet().retainAll(used);
+        }
+        now.forEach(partition -> ids.computeIfAbsent(partition.topic(), state::topicId));
+    }
+
+    void forget(Set<String> recreated) {
+        ids.keySet().removeAll(recreated);
+    }
+
+    Map<String, Uuid> ids() {
+        return ids;
+    }
+
+    /** Reports the cluster of the consumer, unless it hides that. */
+    void reportCluster(ClusterResourceListener listener) {
+        if (state != null) {
+            listener.onUpdate(state.cluster());
+        }
+    }
+}
