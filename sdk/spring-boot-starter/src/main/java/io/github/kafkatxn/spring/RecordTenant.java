@@ -2,8 +2,11 @@ package io.github.kafkatxn.spring;
 
 import java.lang.reflect.Method;
 import java.sql.SQLException;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -26,6 +29,9 @@ final class RecordTenant {
     private static final Logger LOG = LoggerFactory.getLogger(RecordTenant.class);
     private static final Method TARGET = Objects.requireNonNull(
             ReflectionUtils.findMethod(AbstractRoutingDataSource.class, "determineTargetDataSource"));
+
+    /** A load balancer shows its targets within this many calls. */
+    private static final int SAMPLES = 32;
 
     static {
         ReflectionUtils.makeAccessible(TARGET);
@@ -62,25 +68,30 @@ final class RecordTenant {
     }
 
     /**
-     * A switchover or a pool with new credentials changes the target of all threads. That is no choice of the
-     * transform, so its record finishes on the former target.
+     * A choice of the transform gives its thread targets that a new thread does not get. A switchover, a pool with new
+     * credentials and a load balancer change the target of all threads. The record then finishes on the target of its
+     * transaction.
      */
     private boolean hasChosenAnotherTarget() {
-        Object current = currentTarget.get();
-        if (Objects.equals(current, target)) {
+        if (Objects.equals(currentTarget.get(), target)) {
             return false;
         }
-        Object ofAll = targetOfNewThread();
-        // The target of all threads may have changed once more between the two questions.
-        return !Objects.equals(current, ofAll) && !Objects.equals(currentTarget.get(), ofAll);
+        Set<@Nullable Object> own = sampleTargets();
+        Executor withoutInheritedValues = task -> new Thread(null, task, "kafka-txn-routing", 0, false).start();
+        Set<@Nullable Object> ofNewThread = CompletableFuture.supplyAsync(this::sampleTargets, withoutInheritedValues)
+                .exceptionally(noDefaultTarget -> new HashSet<>())
+                .join();
+        // The target of all threads may have changed once more meanwhile.
+        own.addAll(sampleTargets());
+        return Collections.disjoint(own, ofNewThread);
     }
 
-    /** {@return the target of a thread without thread-local values; null if it has none} */
-    private @Nullable Object targetOfNewThread() {
-        Executor withoutInheritedValues = task -> new Thread(null, task, "kafka-txn-routing", 0, false).start();
-        return CompletableFuture.supplyAsync(currentTarget, withoutInheritedValues)
-                .exceptionally(noTarget -> null)
-                .join();
+    private Set<@Nullable Object> sampleTargets() {
+        Set<@Nullable Object> targets = new HashSet<>();
+        for (int i = 0; i < SAMPLES; i++) {
+            targets.add(currentTarget.get());
+        }
+        return targets;
     }
 
     private static Supplier<@Nullable Object> targetOf(DataSource dataSource) {

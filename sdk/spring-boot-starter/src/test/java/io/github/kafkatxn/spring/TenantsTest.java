@@ -19,6 +19,7 @@ import io.github.kafkatxn.spring.IsolationTest.Methods;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
 import org.junit.jupiter.api.Tag;
@@ -46,7 +47,7 @@ class TenantsTest {
     private final DataSource other = DataSourcesTest.newDatabase();
 
     @ParameterizedTest
-    @ValueSource(strings = {"routing", "wrapped", "caught", "hibernate"})
+    @ValueSource(strings = {"routing", "wrapped", "balanced", "caught", "hibernate"})
     void aTransformThatChoosesATenantStopsBeforeTheCommit(String kind, ReferenceCluster kafka) {
         order(kafka, 1, List.of("a"));
         application(kind).run(context -> {
@@ -91,6 +92,16 @@ class TenantsTest {
                 routing.afterPropertiesSet();
                 context.getBean(Methods.class).required(() -> book(context, order));
             });
+
+            assertThat(bookings(context)).hasSize(3);
+        });
+    }
+
+    @Test
+    void targetsInTurnAreNoChoiceOfTheTransform(ReferenceCluster kafka) {
+        order(kafka, 1, List.of("a", "b", "c"));
+        application("balanced").run(context -> {
+            process(kafka, context, order -> context.getBean(Methods.class).required(() -> book(context, order)));
 
             assertThat(bookings(context)).hasSize(3);
         });
@@ -162,13 +173,20 @@ class TenantsTest {
                     .withPropertyValues(
                             "spring.jpa.properties.hibernate.tenant_identifier_resolver=" + Resolver.class.getName());
         }
+        // With a balancer, each tenant has two pools, which take turns.
+        AtomicInteger calls = new AtomicInteger();
         AbstractRoutingDataSource routing = new AbstractRoutingDataSource() {
             @Override
             protected Object determineCurrentLookupKey() {
-                return TENANT.get();
+                return TENANT.get() + (kind.equals("balanced") && calls.getAndIncrement() % 2 == 1 ? "-2" : "");
             }
         };
-        routing.setTargetDataSources(Map.of("default", DataSourcesTest.newDatabase(), "other", other));
+        DataSource ofDefault = DataSourcesTest.newDatabase();
+        routing.setTargetDataSources(Map.of(
+                "default", ofDefault,
+                "default-2", new DelegatingDataSource(ofDefault),
+                "other", other,
+                "other-2", new DelegatingDataSource(other)));
         routing.afterPropertiesSet();
         DataSource bean = kind.equals("wrapped") ? new LazyConnectionDataSourceProxy(routing) : routing;
         return IsolationTest.application(false).withBean(DataSource.class, () -> bean);
