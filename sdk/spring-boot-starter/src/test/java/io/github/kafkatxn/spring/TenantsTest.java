@@ -183,10 +183,14 @@ class TenantsTest {
         };
         DataSource ofDefault = DataSourcesTest.newDatabase();
         routing.setTargetDataSources(Map.of(
-                "default", ofDefault,
-                "default-2", new DelegatingDataSource(ofDefault),
-                "other", other,
-                "other-2", new DelegatingDataSource(other)));
+                "default",
+                ofDefault,
+                "default-2",
+                new DelegatingDataSource(ofDefault),
+                "other",
+                other,
+                "other-2",
+                new DelegatingDataSource(other)));
         routing.afterPropertiesSet();
         DataSource bean = kind.equals("wrapped") ? new LazyConnectionDataSourceProxy(routing) : routing;
         return IsolationTest.application(false).withBean(DataSource.class, () -> bean);
