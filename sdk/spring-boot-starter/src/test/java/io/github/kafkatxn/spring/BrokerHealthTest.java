@@ -69,6 +69,7 @@ class BrokerHealthTest {
     /** The address of the brokers leads to a standby cluster, whose brokers answer. */
     @Test
     @Tag("exhaustive")
+    @SuppressWarnings("try") // The first cluster must free its port early.
     void healthIsDownOnceThePoolHasStoppedInAnotherCluster() {
         try (var first =
                 ReferenceCluster.start(ClusterSettings.builder().nodes(1).build())) {
