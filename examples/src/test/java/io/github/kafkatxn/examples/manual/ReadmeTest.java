@@ -30,7 +30,8 @@ class ReadmeTest {
     private static final Pattern FILE_LINK = Pattern.compile("]\\((?!http|#)([^)#]+)");
     private static final Pattern HEADING_LINK = Pattern.compile("]\\((?!http)([^)#]*#[^)]+)");
     private static final Pattern HEADING = Pattern.compile("^#+ (.*)", Pattern.MULTILINE);
-    private static final Pattern CLASS_NAME = Pattern.compile("^(?:(?:public final )?class|public record) (\\w+)", Pattern.MULTILINE);
+    private static final Pattern CLASS_NAME =
+            Pattern.compile("^(?:(?:public final )?class|public record) (\\w+)", Pattern.MULTILINE);
     private static final Pattern COMMENT_OR_STRING = Pattern.compile("//.*|(?s:/\\*.*?\\*/)|\"(?:\\\\.|[^\"\\\\])*\"");
     private static final Pattern INNERMOST_PAIR = Pattern.compile("\\(\\)|\\{}");
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();

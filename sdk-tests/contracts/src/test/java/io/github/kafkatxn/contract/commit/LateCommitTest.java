@@ -109,6 +109,7 @@ class LateCommitTest {
         cluster.createTopics("in:1");
         try (CapturedLog log = new CapturedLog();
                 Processor processor = ExactlyOnceProcessor.builder(cluster.bootstrapServers(), "late-commit")
+                        .producerProperty("transaction.timeout.ms", 10_000)
                         .on(IN, (record, outputs) -> {})
                         .build()) {
             processor.start();

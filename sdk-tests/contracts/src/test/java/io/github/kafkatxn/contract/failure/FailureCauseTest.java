@@ -221,6 +221,7 @@ class FailureCauseTest extends ProcessorFixture {
         FaultRule lost = cluster().faults().on(ApiKey.END_TXN).everyTime().dropAfterHandling();
         try (CapturedLog log = new CapturedLog()) {
             start(withDefaults(topics)
+                    .producerProperty("transaction.timeout.ms", 10_000)
                     .consumerProperty("group.protocol", "classic")
                     .consumerProperty("heartbeat.interval.ms", 200)
                     .on(topics.input(), topics.copy()));

@@ -197,6 +197,7 @@ class RejectedBatchTest {
         AtomicInteger calls = new AtomicInteger();
 
         try (var processor = ExactlyOnceProcessor.builder(kafka.bootstrapServers(), "g")
+                .producerProperty("transaction.timeout.ms", 10_000)
                 .listener(events)
                 .onBatch(IN, (records, outputs) -> {
                     eventually("the commit of the start offset").until(() -> outage.hits() > 0);

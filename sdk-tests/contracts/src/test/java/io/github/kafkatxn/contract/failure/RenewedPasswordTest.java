@@ -74,7 +74,10 @@ class RenewedPasswordTest extends LoginFixture {
     void aProcessorReplacesTheRefusedClient(Member member, ApiKey request) throws IOException {
         Topics topics = member == Member.SHARE || member == Member.LEDGER ? shareTopics(1) : topics(1);
         ProcessorEvents events = new ProcessorEvents();
-        Processor processor = start(builder(member, topics).listener(events).on(topics.input(), topics.copy()));
+        Processor processor = start(builder(member, topics)
+                .producerProperty("transaction.timeout.ms", 10_000)
+                .listener(events)
+                .on(topics.input(), topics.copy()));
         // The two producers of the lane take turns, and each opens its connections in its first transaction.
         cluster.produce(topics.in(), "key", "first");
         whileRunning(processor, () -> events.processed() == 1);

@@ -113,6 +113,7 @@ public abstract class ProcessorFixture extends TopicsFixture {
 
     <P extends Processor> ProcessorBuilder<P> withShortTimeouts(ProcessorBuilder<P> settings) {
         return connected(settings)
+                .producerProperty("transaction.timeout.ms", 10_000) // The topics of the tests have one replica.
                 .producerProperty("max.block.ms", 1_500)
                 .consumerProperty("metadata.max.age.ms", 1_000);
     }

@@ -1,0 +1,117 @@
+package io.github.kafkatxn.contract.failure;
+
+import static io.github.kafkatxn.contract.support.ClusterProbe.get;
+import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.OnCluster;
+import io.github.kafkatxn.contract.support.ProcessorEvents;
+import io.github.kafkatxn.contract.support.ProcessorFixture;
+import io.github.kafkatxn.processor.ExactlyOnceProcessor;
+import io.github.kafkatxn.processor.Processor;
+import io.github.kafkatxn.processor.ProcessorBuilder;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.apache.kafka.clients.admin.TransactionDescription;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * With one replica, a processor waits for a broker as long as a loop, because an abort can end the committed
+ * transaction before it (KAFKA-20734). With three, it keeps the short timeouts that make a takeover and a stop quick.
+ */
+@OnCluster(REFERENCE)
+class OneReplicaTest extends ProcessorFixture {
+
+    @ParameterizedTest
+    @CsvSource({"1, 1, 40000", "1, 3, 40000", "3, 1, 40000", "3, 3, 10000"})
+    void theTransactionTimeoutDependsOnTheReplicas(int ofInput, int ofOutput, long timeout) {
+        assertThat(timeoutsInUse(withReplicas(ofInput, ofOutput), builder -> builder))
+                .containsOnly(timeout);
+    }
+
+    @Test
+    void theTimeoutOfTheApplicationStays() {
+        assertThat(timeoutsInUse(
+                        withReplicas(1, 1), builder -> builder.producerProperty("transaction.timeout.ms", 10_000)))
+                .containsOnly(10_000L);
+    }
+
+    @Test
+    @WithKafka(properties = "transaction.max.timeout.ms=15000")
+    void brokersThatRefuseTheLongTimeoutGetTheShortOne(ReferenceCluster limited) {
+        limited.createTopics("in:1", "out:1");
+        try (Processor processor = ExactlyOnceProcessor.builder(limited.bootstrapServers(), "limited")
+                .on(strings("in"), (record, outputs) -> outputs.send(strings("out"), null, record.value()))
+                .build()) {
+            processor.start();
+            for (String value : List.of("a", "b", "c")) {
+                limited.produce("in", null, value);
+                limited.awaitLagZero("limited", "in");
+            }
+
+            assertThat(limited.records("out")).extracting("value").containsExactly("a", "b", "c");
+            assertThat(processor.stopReason()).isEmpty();
+        }
+    }
+
+    /** Each lost request costs {@code request.timeout.ms}. Two of them outlast the short call timeout. */
+    @ParameterizedTest
+    @CsvSource({"1, false", "3, true"})
+    @Tag("exhaustive")
+    void onlyWithFurtherReplicasDoesAShortOutageCauseAnAbort(int replicas, boolean aborts) {
+        Topics topics = withCommittedStart(withReplicas(replicas, replicas));
+        ProcessorEvents events = new ProcessorEvents();
+        FaultRule lost = cluster()
+                .faults()
+                .on(ApiKey.TXN_OFFSET_COMMIT)
+                .group(topics.group())
+                .times(2)
+                .dropBeforeHandling();
+        feed(topics, 0, 1);
+
+        start(copying(topics).listener(events));
+
+        awaitLagZero(topics);
+        assertExactlyOnce(topics);
+        assertThat(lost.hits()).isEqualTo(2);
+        assertThat(!events.repeats().isEmpty()).as("a repeated transaction").isEqualTo(aborts);
+    }
+
+    private Topics withReplicas(int ofInput, int ofOutput) {
+        return new Topics(
+                unique("group"),
+                probe().createTopic(unique("in"), 1, ofInput),
+                probe().createTopic(unique("out"), 1, ofOutput),
+                probe().createTopic(unique("dead"), 1, 3),
+                1);
+    }
+
+    private ProcessorBuilder<ExactlyOnceProcessor> copying(Topics topics) {
+        return withDefaults(topics).on(topics.input(), topics.copy());
+    }
+
+    /** {@return the transaction timeouts of both producers, after each has had a turn with a known output} */
+    private List<Long> timeoutsInUse(Topics topics, UnaryOperator<ProcessorBuilder<ExactlyOnceProcessor>> settings) {
+        ProcessorEvents events = new ProcessorEvents();
+        start(settings.apply(copying(topics)).transactionListener(events));
+        for (int i = 0; i < 4; i++) {
+            feed(topics, 0, 1);
+            awaitLagZero(topics);
+        }
+        assertExactlyOnce(topics);
+        return get(probe().admin()
+                        .describeTransactions(events.transactionalIds())
+                        .all())
+                .values()
+                .stream()
+                .map(TransactionDescription::transactionTimeoutMs)
+                .toList();
+    }
+}
