@@ -100,8 +100,9 @@ abstract class CheckpointContract extends ProducerFixture {
         try (var transaction = fenced.beginTransaction().orElseThrow()) {
             var unused = transaction.send(new ProducerRecord<>(out, "b"));
             transaction.checkpoint("a", "b");
-            assertThat(retry(transaction::commit).action()).contains(Action.RECREATE);
+            assertThat(error(retry(transaction::commit)).action()).isIn(Action.RECREATE, Action.ABORT_AND_REPLAY);
         }
+        assertThat(error(last(fenced)).action()).isEqualTo(Action.RECREATE);
         assertThat(probe().committedValues(out)).containsExactly("a", "b");
     }
 

@@ -1,0 +1,39 @@
+package io.github.kafkatxn.producer.internal.pool;
+
+import io.github.kafkatxn.producer.internal.Replicas;
+import io.github.kafkatxn.producer.internal.core.BareProducer;
+import java.util.List;
+import org.apache.kafka.common.PartitionInfo;
+
+/**
+ * Decides whether the producers of a pool need long transactions, because of too few {@link Replicas}. The call timeout
+ * stays short, so the deadline of a caller, or other waiting batches, still end an attempt. Thread-safe.
+ */
+public final class PoolTimeouts {
+    private final Replicas replicas = new Replicas();
+    private volatile boolean mayOutlastOutage;
+
+    /** @param mayOutlastOutage false if the application has set {@code transaction.timeout.ms} */
+    public PoolTimeouts(boolean mayOutlastOutage) {
+        this.mayOutlastOutage = mayOutlastOutage;
+    }
+
+    boolean outlastOutage() {
+        return mayOutlastOutage && replicas.hasSeenOne();
+    }
+
+    /** The producer has just written to the topics of the batch, so it knows them without a request. */
+    void committed(BareProducer<?, ?> producer, PendingBatch batch) {
+        if (mayOutlastOutage && !replicas.hasSeenOne()) {
+            for (String topic : batch.topics()) {
+                replicas.note(
+                        producer.partitionsFor(topic).<List<PartitionInfo>>fold(found -> found, error -> List.of()));
+            }
+        }
+    }
+
+    /** The long timeout is above {@code transaction.max.timeout.ms} of the brokers. */
+    void refused() {
+        mayOutlastOutage = false;
+    }
+}
