@@ -22,6 +22,7 @@ public final class ApacheKafkaSettings {
     private final @Nullable Path libs;
     private final boolean quickStart;
     private final boolean relayed;
+    private final Duration zoneRoundTrip;
     private final boolean authorization;
     private final Map<String, String> users;
     private final Map<String, String> brokerProperties;
@@ -36,6 +37,7 @@ public final class ApacheKafkaSettings {
         libs = builder.libs;
         quickStart = builder.quickStart;
         relayed = builder.relayed;
+        zoneRoundTrip = builder.zoneRoundTrip;
         authorization = builder.authorization;
         users = Map.copyOf(builder.users);
         brokerProperties = Map.copyOf(builder.brokerProperties);
@@ -66,6 +68,11 @@ public final class ApacheKafkaSettings {
 
     boolean quickStart() {
         return quickStart;
+    }
+
+    /** Zero unless the brokers reach each other through the relay. */
+    Duration zoneRoundTrip() {
+        return zoneRoundTrip;
     }
 
     boolean relayed() {
@@ -119,6 +126,7 @@ public final class ApacheKafkaSettings {
         private @Nullable Path libs;
         private boolean quickStart;
         private boolean relayed;
+        private Duration zoneRoundTrip = Duration.ZERO;
         private boolean authorization;
         private final Map<String, String> users = new TreeMap<>();
         private final Map<String, String> brokerProperties = new TreeMap<>();
@@ -221,6 +229,15 @@ public final class ApacheKafkaSettings {
         public Builder relayed() {
             relayed = true;
             return this;
+        }
+
+        /**
+         * As {@link #relayed()}, but the brokers also reach each other through the relay, as between the zones of a
+         * region. Each connection of the relay has this round trip, from 1 ms to 1 s.
+         */
+        public Builder zones(Duration roundTrip) {
+            zoneRoundTrip = SettingChecks.range("zones", roundTrip, Duration.ofMillis(1), Duration.ofSeconds(1));
+            return relayed();
         }
 
         /**

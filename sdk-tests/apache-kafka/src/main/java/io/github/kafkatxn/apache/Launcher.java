@@ -58,6 +58,7 @@ final class Launcher {
         WorkDirectory work = WorkDirectory.create();
         String clusterId = Uuid.randomUuid().toString();
         Relay relay = new Relay();
+        relay.roundTrip(settings.zoneRoundTrip());
         List<NodeAddress> addresses = addresses(relay);
         NodeAddress controller = addresses.get(0);
         return new Nodes(

@@ -16,7 +16,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 /**
  * A proxy between clients and the brokers of an {@link ApacheKafka}. It can hold back responses: the broker has handled
  * the request, but the client does not know it yet. It can also delay all traffic, like a long network link. It changes
- * no request or response. Only clients with {@link ApacheKafka#relayedConfig()} connect through it.
+ * no request or response. Only clients with {@link ApacheKafka#relayedConfig()} connect through it, and with
+ * {@link ApacheKafkaSettings.Builder#zones} the brokers.
  *
  * <p>Thread-safe. {@link ApacheKafka#close()} closes it.
  */

@@ -48,6 +48,10 @@ final class ServerProperties {
         }
         properties.putAll(settings.brokerProperties());
         properties.putAll(nodeProperties(data, node, controller));
+        if (node.isBroker()) {
+            properties.put(
+                    "inter.broker.listener.name", settings.zoneRoundTrip().isZero() ? CLIENT : RELAYED);
+        }
         Properties stored = new Properties();
         stored.putAll(properties);
         try (Writer writer = Files.newBufferedWriter(file)) {
@@ -70,7 +74,6 @@ final class ServerProperties {
                 advertised.add(RELAYED + "://" + node.relay());
             }
             properties.put("advertised.listeners", String.join(",", advertised));
-            properties.put("inter.broker.listener.name", CLIENT);
         }
         if (node.isController()) {
             roles.add("controller");

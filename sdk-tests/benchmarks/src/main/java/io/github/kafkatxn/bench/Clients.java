@@ -7,14 +7,9 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
-import org.apache.kafka.common.serialization.Deserializer;
-import org.apache.kafka.common.serialization.Serializer;
 
 /** Plain Kafka clients. By default, they leave the bytes of a record as they are. */
 final class Clients {
-    /** Lets several members divide the partitions before a measurement begins. */
-    static final int QUICK_HEARTBEAT_MILLIS = 200;
-
     private static final AtomicInteger INSTANCES = new AtomicInteger();
 
     private Clients() {}
@@ -24,20 +19,10 @@ final class Clients {
         return group + "-" + INSTANCES.incrementAndGet();
     }
 
-    /** {@return whether the peers need their settings for a {@link WholeProcess}} */
-    static boolean hasSmallHeap() {
-        return Runtime.getRuntime().maxMemory() <= 512 << 20;
-    }
-
     static KafkaProducer<byte[], byte[]> producer(String bootstrapServers, Map<String, Object> properties) {
-        return producer(bootstrapServers, properties, new ByteArraySerializer());
-    }
-
-    static <V> KafkaProducer<byte[], V> producer(
-            String bootstrapServers, Map<String, Object> properties, Serializer<V> values) {
         Map<String, Object> all = new HashMap<>(properties);
         all.put("bootstrap.servers", bootstrapServers);
-        return new KafkaProducer<>(all, new ByteArraySerializer(), values);
+        return new KafkaProducer<>(all, new ByteArraySerializer(), new ByteArraySerializer());
     }
 
     /**
@@ -52,22 +37,13 @@ final class Clients {
 
     /**
      * Reads committed records and uses the consumer group protocol of KIP-848, whose client fetches in the background.
+     * The given properties take precedence.
      */
-    static KafkaConsumer<byte[], byte[]> consumer(String bootstrapServers, String group) {
-        return consumer(bootstrapServers, group, Map.of());
-    }
-
-    /** The same with more properties, which take precedence. */
     static KafkaConsumer<byte[], byte[]> consumer(String bootstrapServers, String group, Map<String, Object> more) {
-        return consumer(bootstrapServers, group, more, new ByteArrayDeserializer());
-    }
-
-    static <V> KafkaConsumer<byte[], V> consumer(
-            String bootstrapServers, String group, Map<String, Object> more, Deserializer<V> values) {
         Map<String, Object> properties = new HashMap<>(consumerProperties(bootstrapServers, group));
         properties.put("group.protocol", "consumer");
         properties.putAll(more);
-        return new KafkaConsumer<>(properties, new ByteArrayDeserializer(), values);
+        return new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
     }
 
     static Map<String, Object> consumerProperties(String bootstrapServers, String group) {

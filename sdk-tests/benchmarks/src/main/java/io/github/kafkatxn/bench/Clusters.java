@@ -1,36 +1,47 @@
 package io.github.kafkatxn.bench;
 
+import io.github.kafkatxn.apache.ApacheKafka;
 import io.github.kafkatxn.apache.ApacheKafkaSettings;
 import java.time.Duration;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps a cluster running from one comparison to the next, so that it warms up only once. One runs at a time. */
 final class Clusters implements AutoCloseable {
-    private static final Duration ROUND_TRIP = Duration.ofMillis(20);
+    /** The JIT compilers of the clients and of the brokers are busy this long. */
+    private static final Duration FIRST_WARM_UP = Duration.ofSeconds(Integer.getInteger("bench.warmUp", 75));
 
-    private @Nullable Broker running;
-    private int brokers;
-    private Map<String, String> properties = Map.of();
-
-    /** {@return a cluster of this size} A single broker also serves a distant {@link Shape}. */
-    Broker of(int count) {
-        return of(count, Map.of());
+    enum Kind {
+        /** Its relay adds a round trip of 20 ms for the clients that use it. */
+        ONE_BROKER,
+        THREE_BROKERS,
+        /** Three brokers with a round trip of 2 ms between them, and to the clients that use the relay. */
+        ZONES
     }
 
-    /** {@return a cluster of this size whose brokers also have these properties} */
-    Broker of(int count, Map<String, String> brokerProperties) {
-        if (running == null || brokers != count || !properties.equals(brokerProperties)) {
+    private @Nullable Broker running;
+    private @Nullable Kind kind;
+    private @Nullable Broker warm;
+
+    Broker of(Kind wanted) {
+        if (running == null || kind != wanted) {
             stop();
-            brokers = count;
-            properties = brokerProperties;
-            ApacheKafkaSettings.Builder settings = settings();
-            brokerProperties.forEach(settings::brokerProperty);
-            running = count == 1
-                    ? Broker.withRoundTrip(settings, ROUND_TRIP)
-                    : Broker.of(settings.brokers(count).start());
+            kind = wanted;
+            running = start(wanted);
         }
         return running;
+    }
+
+    private static Broker start(Kind kind) {
+        return switch (kind) {
+            case ONE_BROKER -> {
+                ApacheKafka kafka = settings().relayed().start();
+                kafka.relay().roundTrip(Duration.ofMillis(20));
+                yield Broker.relayed(kafka);
+            }
+            case THREE_BROKERS -> Broker.of(settings().brokers(3).start());
+            case ZONES ->
+                Broker.relayed(settings().brokers(3).zones(Duration.ofMillis(2)).start());
+        };
     }
 
     /** The operating system sizes the socket buffers, and the controller does not fence a broker that is only busy. */
@@ -39,6 +50,15 @@ final class Clusters implements AutoCloseable {
                 .longBrokerSessionTimeout()
                 .brokerProperty("socket.send.buffer.bytes", "-1")
                 .brokerProperty("socket.receive.buffer.bytes", "-1");
+    }
+
+    /** {@return how long the next comparison must warm up the running cluster} The clients need that only once. */
+    Duration warmUp() {
+        Duration time =
+                warm == null ? FIRST_WARM_UP : FIRST_WARM_UP.multipliedBy(3).dividedBy(5);
+        boolean isWarm = warm == running;
+        warm = running;
+        return isWarm ? Duration.ZERO : time;
     }
 
     @Override

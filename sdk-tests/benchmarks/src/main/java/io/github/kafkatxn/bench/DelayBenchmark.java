@@ -21,6 +21,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 
@@ -145,7 +146,8 @@ final class DelayBenchmark {
             for (int i = 0; i < rate; i++) {
                 nanos[i] = Objects.requireNonNull(delays.poll(1, TimeUnit.MINUTES), "a record has not arrived");
             }
-            return new Delay(Latency.percentileMillis(nanos, 50));
+            return new Delay(Spread.of(LongStream.of(nanos).mapToDouble(each -> each / 1e6))
+                    .median());
         }
     }
 }

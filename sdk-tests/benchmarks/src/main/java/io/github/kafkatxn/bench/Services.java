@@ -167,7 +167,7 @@ final class Services {
     private Requests plainLoop(String output) throws Exception {
         String input = newInput();
         KafkaProducer<byte[], byte[]> producer = plainProducer();
-        var consumer = opened(Clients.consumer(broker.bootstrapServers(), broker.newName("group")));
+        var consumer = opened(Clients.consumer(broker.bootstrapServers(), broker.newName("group"), Map.of()));
         consumer.subscribe(List.of(input));
         repeat(() -> {
             ConsumerRecords<byte[], byte[]> inputs = consumer.poll(POLL);

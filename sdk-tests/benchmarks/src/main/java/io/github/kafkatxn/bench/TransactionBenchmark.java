@@ -1,6 +1,8 @@
 package io.github.kafkatxn.bench;
 
+import io.github.kafkatxn.bench.Clusters.Kind;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -11,7 +13,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 
 /**
  * Times {@link SmallTransactions} of a {@code TransactionalProducer} and of a {@code KafkaProducer}. Each line of the
@@ -21,17 +22,26 @@ import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
  * two values, and compares with the quicker one.
  */
 final class TransactionBenchmark {
-    static final List<String> PARTS =
-            List.of("near", "distant", "replicas", "replicas-one-leader", "replicas-pause", "near-1ms", "replicas-1ms");
+    /** The parts of one cluster follow each other. */
+    private static final List<Part> ALL = List.of(
+            new Part("replicas", Kind.THREE_BROKERS, 8, Variant.USUAL),
+            new Part("replicas-one-record", Kind.THREE_BROKERS, 1, Variant.USUAL),
+            new Part("replicas-one-leader", Kind.THREE_BROKERS, 8, Variant.ONE_LEADER),
+            new Part("replicas-pause", Kind.THREE_BROKERS, 8, Variant.PAUSE),
+            new Part("zones", Kind.ZONES, 8, Variant.RELAYED),
+            new Part("zones-one-record", Kind.ZONES, 1, Variant.RELAYED),
+            new Part("near", Kind.ONE_BROKER, 8, Variant.USUAL),
+            new Part("distant", Kind.ONE_BROKER, 8, Variant.RELAYED));
 
-    private static final Map<String, String> SHORT_HOLD = Map.of("add.partitions.to.txn.retry.backoff.ms", "1");
+    static final List<String> PARTS = ALL.stream().map(Part::name).toList();
 
     private static final String PRODUCER = "producer";
-    private static final String WITHOUT_FLUSH = "producer-without-flush";
     private static final String DEFAULTS = "kafka";
     private static final String BACKOFF = "kafka-backoff";
     private static final String NO_LINGER = "kafka-backoff-no-linger";
-    private static final String FLUSH = "-flush";
+
+    /** A new producer first learns the times of its brokers. So each part begins with rounds that do not count. */
+    private static final int WARM_UP_ROUNDS = 4;
 
     /** With many short rounds, other load on the machine meets all candidates of a round. */
     private static final Duration ROUND = Duration.ofMillis(500);
@@ -41,22 +51,29 @@ final class TransactionBenchmark {
     /** The brokers finish the transaction of the previous candidate in this time. */
     private static final Duration BETWEEN_CANDIDATES = Duration.ofMillis(50);
 
+    private enum Variant {
+        USUAL,
+        ONE_LEADER,
+        PAUSE,
+        RELAYED
+    }
+
+    private record Part(String name, Kind cluster, int recordsOfAPoll, Variant variant) {}
+
     private final int rounds;
     private final Clusters clusters;
-    private final Comparisons compare;
     private final Report report = new Report("transaction");
 
-    TransactionBenchmark(int rounds, Clusters clusters, Comparisons compare) {
+    TransactionBenchmark(int rounds, Clusters clusters) {
         this.rounds = rounds;
         this.clusters = clusters;
-        this.compare = compare;
     }
 
     /** Prints the figures of all parts at the end. */
     void run(List<String> parts) throws Exception {
         try {
-            for (String part : PARTS) {
-                if (parts.contains(part)) {
+            for (Part part : ALL) {
+                if (parts.contains(part.name)) {
                     measure(part);
                 }
             }
@@ -65,56 +82,50 @@ final class TransactionBenchmark {
         }
     }
 
-    @SuppressWarnings("removal") // The only way to get group metadata without a consumer.
-    private void measure(String part) throws Exception {
-        Broker broker = clusters.of(part.startsWith("replicas") ? 3 : 1, part.endsWith("-1ms") ? SHORT_HOLD : Map.of());
-        String servers = broker.bootstrapServers(part.equals("distant") ? Shape.SIMPLE.atDistance() : Shape.SIMPLE);
+    private void measure(Part part) throws Exception {
+        Broker broker = clusters.of(part.cluster);
         var transactions = new SmallTransactions(
-                broker.partitions(broker.newTopic("input", 1)).get(0),
+                part.variant == Variant.RELAYED ? broker.distantServers() : broker.bootstrapServers(),
+                broker.newInput(Shape.SIMPLE, SmallTransactions.ORDERS),
+                part.recordsOfAPoll,
                 broker.partitions(
-                        part.endsWith("-one-leader")
+                        part.variant == Variant.ONE_LEADER
                                 ? broker.newTopicWithOneLeader("output", 4)
-                                : broker.newTopic("output", 4)),
-                new ConsumerGroupMetadata(broker.newName("group")));
-        Map<String, Function<String, SmallTransactions.Writer>> candidates =
-                Rounds.selected(candidates(transactions, servers));
+                                : broker.newTopic("output", 4)));
         Map<String, SmallTransactions.Writer> writers = new LinkedHashMap<>();
         try {
-            Map<String, Callable<Millis>> measurements = new LinkedHashMap<>();
-            candidates.forEach((name, candidate) -> {
-                SmallTransactions.Writer writer = candidate.apply(transactionalId(part, writers.size()));
+            Map<String, Callable<Times>> busy = new LinkedHashMap<>();
+            Map<String, Callable<Times>> idle = new LinkedHashMap<>();
+            Rounds.selected(candidates(transactions)).forEach((name, candidate) -> {
+                SmallTransactions.Writer writer = candidate.apply(id(part, writers.size()));
                 writers.put(name, writer);
-                measurements.put(name, part.endsWith("-pause") ? new AfterPause(writer) : () -> meanTime(writer));
+                busy.put(name, () -> oneAfterAnother(writer));
+                idle.put(name, new AfterPause(writer));
             });
-            warmUp(writers.values(), compare.warmUp(broker));
-            report(part, List.copyOf(writers.keySet()), Rounds.run(part, rounds, measurements));
+            warmUp(writers.values(), clusters.warmUp());
+            Rounds.run(part.name, WARM_UP_ROUNDS, 0, busy);
+            report(part.name, Rounds.run(part.name, 0, rounds, part.variant == Variant.PAUSE ? idle : busy));
         } finally {
             writers.values().forEach(writer -> writer.close().run());
         }
     }
 
-    /** {@return for each candidate, a function that starts it with a transactional id} */
-    private static Map<String, Function<String, SmallTransactions.Writer>> candidates(
-            SmallTransactions transactions, String servers) {
-        Map<String, Object> backoff = Map.of("retry.backoff.ms", 2);
-        Map<String, Object> noLinger = Map.of("retry.backoff.ms", 2, "linger.ms", 0);
+    /** {@return for each candidate, a function that starts it with an id} */
+    private static Map<String, Function<String, SmallTransactions.Writer>> candidates(SmallTransactions transactions) {
         Map<String, Function<String, SmallTransactions.Writer>> all = new LinkedHashMap<>();
-        all.put(PRODUCER, id -> transactions.ofLibrary(servers, id, true));
-        all.put(WITHOUT_FLUSH, id -> transactions.ofLibrary(servers, id, false));
-        all.put(DEFAULTS, id -> transactions.ofKafka(servers, id, Map.of(), false));
-        all.put(BACKOFF, id -> transactions.ofKafka(servers, id, backoff, false));
-        all.put(BACKOFF + FLUSH, id -> transactions.ofKafka(servers, id, backoff, true));
-        all.put(NO_LINGER, id -> transactions.ofKafka(servers, id, noLinger, false));
-        all.put(NO_LINGER + FLUSH, id -> transactions.ofKafka(servers, id, noLinger, true));
+        all.put(PRODUCER, transactions::ofLibrary);
+        all.put(DEFAULTS, id -> transactions.ofKafka(id, Map.of()));
+        all.put(BACKOFF, id -> transactions.ofKafka(id, Map.of("retry.backoff.ms", 2)));
+        all.put(NO_LINGER, id -> transactions.ofKafka(id, Map.of("retry.backoff.ms", 2, "linger.ms", 0)));
         return all;
     }
 
     /**
-     * Gives all candidates the same transaction coordinator, because one broker can be quicker than another. Kafka
-     * chooses it by the hash code of the id, and {@code Aa} and {@code BB} have the same hash code.
+     * Gives all candidates the same coordinators, because one broker can be quicker than another. Kafka chooses them by
+     * the hash code of the transactional id and of the group, and {@code Aa} and {@code BB} have the same hash code.
      */
-    private static String transactionalId(String part, int candidate) {
-        return part + "-" + "Aa".repeat(candidate) + "BB".repeat(16 - candidate);
+    private static String id(Part part, int candidate) {
+        return part.name + "-" + "Aa".repeat(candidate) + "BB".repeat(4 - candidate);
     }
 
     /** The brokers warm up sooner if all candidates run at once. Each commits for at least one round. */
@@ -127,40 +138,51 @@ final class TransactionBenchmark {
         loops.forEach(BackgroundLoop::close);
     }
 
-    private static Millis meanTime(SmallTransactions.Writer writer) {
+    private static Times oneAfterAnother(SmallTransactions.Writer writer) {
         // This one does not count: it is the only transaction that cannot meet the markers of a previous one.
         writer.commitOne().run();
+        List<Double> millis = new ArrayList<>();
         long start = System.nanoTime();
-        long nanos;
-        int count = 0;
         do {
-            writer.commitOne().run();
-            count++;
-            nanos = System.nanoTime() - start;
-        } while (nanos < ROUND.toNanos());
-        return new Millis(nanos / 1e6 / count);
+            millis.add(millisOfOne(writer));
+        } while (System.nanoTime() - start < ROUND.toNanos());
+        return new Times(millis);
     }
 
-    private void report(String part, List<String> candidates, Rounds<Millis> measured) {
-        for (String candidate : candidates) {
-            report.addSpread(part + " " + candidate + " ms", measured.spread(candidate, Millis::value), 2);
+    private static double millisOfOne(SmallTransactions.Writer writer) {
+        long start = System.nanoTime();
+        writer.commitOne().run();
+        return (System.nanoTime() - start) / 1e6;
+    }
+
+    private void report(String part, Rounds<Times> measured) {
+        for (String candidate : List.of(PRODUCER, DEFAULTS, BACKOFF, NO_LINGER)) {
+            report.addSpread(part + " " + candidate + " ms", measured.spread(candidate, Times::mean), 2);
+            report.add("%s %s p99 ms %.1f", part, candidate, p99(measured, candidate));
         }
         String best = quickest(measured, BACKOFF, NO_LINGER);
-        for (String peer : List.of(DEFAULTS, best, best + FLUSH)) {
-            report.addRatios(part + " " + PRODUCER + "/" + peer, measured.ratios(PRODUCER, peer, Millis::value));
-        }
-        report.addRatios(part + " " + WITHOUT_FLUSH + "/" + best, measured.ratios(WITHOUT_FLUSH, best, Millis::value));
+        report.addRatios(part + " " + PRODUCER + "/" + best, measured.ratios(PRODUCER, best, Times::mean));
+        report.add("%s %s/%s p99 %.2f", part, PRODUCER, best, p99(measured, PRODUCER) / p99(measured, best));
     }
 
-    private static String quickest(Rounds<Millis> measured, String... peers) {
+    /** {@return the 99th percentile of the transactions of all rounds, or NaN if the candidate was not selected} */
+    private static double p99(Rounds<Times> measured, String candidate) {
+        List<Double> sorted = measured.results().getOrDefault(candidate, List.of()).stream()
+                .flatMap(times -> times.millis.stream())
+                .sorted()
+                .toList();
+        return sorted.isEmpty() ? Double.NaN : sorted.get((int) Math.ceil(0.99 * sorted.size()) - 1);
+    }
+
+    private static String quickest(Rounds<Times> measured, String... peers) {
         // The median of a candidate that was not selected is NaN, which sorts last.
         return Stream.of(peers)
-                .min(Comparator.comparingDouble(peer -> measured.median(peer, Millis::value)))
+                .min(Comparator.comparingDouble(peer -> measured.median(peer, Times::mean)))
                 .orElseThrow();
     }
 
     /** Times one transaction of a producer that has been idle. */
-    private static final class AfterPause implements Callable<Millis> {
+    private static final class AfterPause implements Callable<Times> {
         private final SmallTransactions.Writer writer;
         private long lastEnd = System.nanoTime();
 
@@ -169,21 +191,24 @@ final class TransactionBenchmark {
         }
 
         @Override
-        public Millis call() throws InterruptedException {
+        public Times call() throws InterruptedException {
             long rest = PAUSE.toNanos() - (System.nanoTime() - lastEnd);
             TimeUnit.NANOSECONDS.sleep(Math.max(BETWEEN_CANDIDATES.toNanos(), rest));
-            long start = System.nanoTime();
-            writer.commitOne().run();
+            Times one = new Times(List.of(millisOfOne(writer)));
             lastEnd = System.nanoTime();
-            return new Millis((lastEnd - start) / 1e6);
+            return one;
         }
     }
 
-    /** The mean time of a transaction in one round. */
-    private record Millis(double value) {
+    /** The time of each transaction of one round. */
+    private record Times(List<Double> millis) {
+        double mean() {
+            return millis.stream().mapToDouble(each -> each).average().orElseThrow();
+        }
+
         @Override
         public String toString() {
-            return String.format(Locale.ROOT, "%.2f ms", value);
+            return String.format(Locale.ROOT, "%.2f ms", mean());
         }
     }
 }
