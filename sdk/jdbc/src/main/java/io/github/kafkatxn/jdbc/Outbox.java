@@ -323,7 +323,8 @@ public final class Outbox implements AutoCloseable {
         }
 
         /**
-         * How often the active relay looks for new records while the table is empty, default 50 ms.
+         * How often the active relay looks for new records while the table is empty, default 50 ms. For half a second
+         * after a batch, it looks up to ten times as often, but rests nine times as long as a look takes.
          *
          * @param interval from 1 ms to 1 s
          * @return this
