@@ -94,6 +94,7 @@ class BadRecordGuideTest {
         repeat(producer::init, () -> running).orElseThrow();
         properties.putAll(Map.of("group.id", "payment-service", "enable.auto.commit", false));
         properties.putAll(Map.of("isolation.level", "read_committed", "auto.offset.reset", "earliest"));
+        properties.put("fetch.max.wait.ms", 20);
         consumer = new KafkaConsumer<>(properties, new StringDeserializer(), (topic, data) -> {
             if (data.length == 0) {
                 throw new SerializationException("no order");
