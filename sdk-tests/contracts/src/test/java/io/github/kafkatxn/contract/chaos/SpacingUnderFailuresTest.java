@@ -4,35 +4,42 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.github.kafkatxn.apache.ApacheKafka;
+import io.github.kafkatxn.internal.client.ProducerClientListener;
 import io.github.kafkatxn.loop.RecordLoop;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.Topic;
 import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.TransactionListener;
+import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.producer.TransactionalProducer;
+import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.assertj.core.util.introspection.FieldSupport;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A loop and a processor copy 200 records per second on three real brokers, and a producer commits one transaction
- * after another. A program spaces its requests whenever the leaders have held its records, which the test does not
- * force. Each broker is killed once and paused once, so the failures meet the leaders and the coordinators.
+ * after another. A program spaces its requests whenever the leaders have held its records. Each failure waits until the
+ * producer does so. Each broker is killed once and paused once, so the failures meet the leaders and the coordinators.
  */
 @Tag("nightly")
 class SpacingUnderFailuresTest {
@@ -46,6 +53,7 @@ class SpacingUnderFailuresTest {
     private final AtomicInteger commitsOfProducer = new AtomicInteger();
     private final AtomicInteger callsOfProcessor = new AtomicInteger();
     private final List<Future<?>> programs = new ArrayList<>();
+    private final SpacedCommits spaced = new SpacedCommits();
     private volatile boolean runs = true;
 
     @Test
@@ -111,6 +119,8 @@ class SpacingUnderFailuresTest {
     /** The programs continue before the failure, and again before the repair. */
     private void duringCommits(Runnable failure, Runnable repair) {
         awaitProgress();
+        int before = spaced.count.get();
+        await("a transaction with spaced requests").atMost(LIMIT).until(() -> spaced.count.get() > before);
         failure.run();
         awaitProgress();
         repair.run();
@@ -160,7 +170,9 @@ class SpacingUnderFailuresTest {
     private List<String> produce(ApacheKafka kafka, String out) {
         List<String> committed = new ArrayList<>();
         try (var producer = TransactionalProducer.create(
-                settings(kafka, "producer"), StringSerializer::new, StringSerializer::new)) {
+                settings(kafka, "producer").toBuilder().listener(spaced).build(),
+                StringSerializer::new,
+                StringSerializer::new)) {
             TxnResult.repeat(producer::init, () -> true).orElseThrow();
             for (int number = 0; runs; number++) {
                 var transaction = producer.beginTransaction().orElseThrow();
@@ -178,6 +190,31 @@ class SpacingUnderFailuresTest {
             }
         }
         return committed;
+    }
+
+    /** Counts the commits after which the client of a producer spaces its requests. No meter shows that. */
+    private static final class SpacedCommits implements TransactionListener, ProducerClientListener {
+        final AtomicInteger count = new AtomicInteger();
+        private volatile Object periods;
+
+        @Override
+        public void onClientCreated(Producer<?, ?> client) {
+            periods = field(client, "sender.client.spacing.periods");
+        }
+
+        @Override
+        public void onClientClosed(Producer<?, ?> client) {}
+
+        @Override
+        public void onEnd(String id, Outcome outcome, TransactionStats stats, Optional<TxnError> error) {
+            if (outcome == Outcome.COMMITTED && (int) field(periods, "left") > 0) {
+                count.incrementAndGet();
+            }
+        }
+
+        private static Object field(Object owner, String name) {
+            return FieldSupport.EXTRACTION.fieldValue(name, Object.class, owner);
+        }
     }
 
     private static ProducerSettings settings(ApacheKafka kafka, String transactionalId) {
