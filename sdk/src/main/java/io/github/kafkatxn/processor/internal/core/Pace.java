@@ -1,5 +1,6 @@
 package io.github.kafkatxn.processor.internal.core;
 
+import io.github.kafkatxn.internal.time.BrokerDistance;
 import java.time.Duration;
 
 /**
@@ -16,16 +17,6 @@ public final class Pace {
     private static final int COMMITS_WITH_MORE_TIME = 100;
     private static final long LONGEST_TIMEOUT = Duration.ofMinutes(1).toNanos();
     private static final long TIME_IN_PARTS = Duration.ofMinutes(5).toNanos();
-
-    /**
-     * If {@link #COMMITS_TO_BE_DISTANT} commits in a row take longer than this, the brokers count as distant, and a
-     * transaction sends its offsets while outputs are still in flight. With near brokers, that costs more than the
-     * round trip that it saves: both requests add partitions to the transaction at the same time, and the coordinator
-     * makes one of them retry.
-     */
-    private static final long DISTANT = Duration.ofMillis(8).toNanos();
-
-    private static final int COMMITS_TO_BE_DISTANT = 8;
 
     /**
      * Why a transaction has failed, if no single record is known to be the cause. Every symptom makes the next
@@ -64,8 +55,7 @@ public final class Pace {
 
     private long inPartsUntil = Times.AT_ONCE;
 
-    /** How many commits in a row have taken longer than {@link #DISTANT}. */
-    private long distantCommits;
+    private final BrokerDistance distance = new BrokerDistance();
 
     Pace(CoreSettings settings, int largest) {
         this.settings = settings;
@@ -85,6 +75,7 @@ public final class Pace {
     boolean failed(TransactionContents transaction, Symptom symptom, long now) {
         maxRecords = SMALL_TRANSACTION;
         quickCommits = 0;
+        distance.transactionFailed();
         boolean needsTime = symptom == Symptom.SLOW;
         if (symptom == Symptom.SLOW_AFTER_SPLIT) {
             needsTime = transaction.sendsInParts;
@@ -99,7 +90,7 @@ public final class Pace {
     }
 
     void roundTrip(long nanos) {
-        distantCommits = nanos > DISTANT ? distantCommits + 1 : 0;
+        distance.commitTook(nanos);
     }
 
     void committed(TransactionContents transaction, long now) {
@@ -156,7 +147,7 @@ public final class Pace {
     TransactionContents begin(int producer, int factor, Packing packing, long now) {
         TransactionContents transaction = new TransactionContents(
                 producer, now, settings.transactionTimeout().toNanos() * factor, factor, now < inPartsUntil, packing);
-        transaction.sendsOffsetsEarly = distantCommits >= COMMITS_TO_BE_DISTANT && !sendsOneByOne();
+        transaction.sendsOffsetsEarly = distance.isDistant() && !sendsOneByOne();
         return transaction;
     }
 
