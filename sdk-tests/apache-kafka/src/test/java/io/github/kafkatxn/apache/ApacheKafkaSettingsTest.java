@@ -28,6 +28,7 @@ class ApacheKafkaSettingsTest {
                 refused(settings -> settings.brokers(0), "brokers 0: it must be from 1 to 9"),
                 refused(settings -> settings.brokers(10), "brokers 10: it must be from 1 to 9"),
                 refused(settings -> settings.transactionVersion(3), "transactionVersion 3: it must be from 0 to 2"),
+                refused(settings -> settings.zones(Duration.ZERO), "zones PT0S: it must be from PT0.001S to PT1S"),
                 refused(settings -> settings.heapMiB(64), "heapMiB 64: it must be from 128 to 65536"),
                 refused(
                         settings -> settings.startTimeout(Duration.ofMillis(999)),
