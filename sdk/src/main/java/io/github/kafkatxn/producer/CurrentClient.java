@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +33,12 @@ final class CurrentClient<K, V> {
     record Client<K, V>(BareProducer<K, V> bare, Checkpoints checkpoints) {}
 
     /** A client that is not ready yet. The latch ends the pause before its init. */
-    private record Successor<K, V>(BareProducer<K, V> bare, CountDownLatch closed) {}
+    private record Successor<K, V>(BareProducer<K, V> bare, CountDownLatch closed) {
+        void cancel() {
+            bare.markClosed();
+            closed.countDown();
+        }
+    }
 
     private final ApplicationState state;
 
@@ -41,6 +47,9 @@ final class CurrentClient<K, V> {
 
     private volatile Client<K, V> client;
     private @Nullable Successor<K, V> successor;
+
+    /** Shows a close that came during a replacement, but before its successor. */
+    private final AtomicLong closes = new AtomicLong();
 
     /** The thread that has replaced the client, until the application uses the new one. */
     private volatile @Nullable Thread replacedBy;
@@ -64,13 +73,26 @@ final class CurrentClient<K, V> {
         return client;
     }
 
+    /** Starts a transaction. */
+    <T> TxnResult<T> begin(Function<Client<K, V>, TxnResult<T>> work) {
+        Thread replacer = replacedBy;
+        if (replacer != null && replacer != Thread.currentThread() && state.checkpoints.hasAsked()) {
+            // Otherwise the owner would not know that it must call lastCheckpoint again, and would get STOP.
+            client.bare.retire(new IllegalStateException("another thread has called recreate()"));
+        }
+        return use(work);
+    }
+
     /** Starts new work. The client is unusable for it if the application has ignored a failure. */
-    <T> TxnResult<T> use(Operation operation, Function<Client<K, V>, TxnResult<T>> work) {
+    <T> TxnResult<T> use(Function<Client<K, V>, TxnResult<T>> work) {
         Client<K, V> now = client;
-        replacedBy = null;
+        if (replacedBy != null) {
+            replacedBy = null;
+            state.pauses.newClientUsed();
+        }
         if (closedUnused) {
             closedAsOld = true;
-            return TxnResult.failure(closedAsOld(operation));
+            return TxnResult.failure(closedAsOld(Operation.BEGIN));
         }
         state.unreadFailures.ignored().ifPresent(now.bare::retire);
         return work.apply(now);
@@ -102,18 +124,19 @@ final class CurrentClient<K, V> {
         if (closedAsOld) {
             return Optional.of(closedAsOld(Operation.INIT));
         }
+        long earlierCloses = closes.get();
         replacing.lock();
         try {
-            return replace(client.bare);
+            return replace(client.bare, earlierCloses);
         } finally {
             replacing.unlock();
         }
     }
 
-    private Optional<TxnError> replace(BareProducer<K, V> old) {
+    private Optional<TxnError> replace(BareProducer<K, V> old, long earlierCloses) {
         ProducerSettings settings = old.settings();
         // First, because the owner of an open transaction learns only later that this call has failed its commit.
-        state.unreadFailures.clear();
+        state.unreadFailures.replacementBegins();
         old.close(SHORT_CLOSE)
                 .error()
                 .ifPresent(error -> LOG.warn("{}: {}", settings.transactionalId(), error.description()));
@@ -122,6 +145,9 @@ final class CurrentClient<K, V> {
             successor = next;
             replacedBy = null;
             closedUnused = false;
+            if (closes.get() != earlierCloses) {
+                next.cancel();
+            }
         }
         boolean replaced = false;
         try {
@@ -156,7 +182,6 @@ final class CurrentClient<K, V> {
             }
         }
         if (ready) {
-            state.pauses.replaced();
             next.listeners().recreated();
         }
     }
@@ -167,11 +192,11 @@ final class CurrentClient<K, V> {
         synchronized (this) {
             open = client.bare;
             if (!open.isCallbackThread()) {
+                closes.incrementAndGet();
                 closedUnused |= replacedBy == Thread.currentThread();
                 if (successor != null) {
                     open = successor.bare;
-                    open.markClosed();
-                    successor.closed.countDown();
+                    successor.cancel();
                 }
             }
         }

@@ -19,7 +19,7 @@ class ReplacementPausesTest {
         pass(60);
         assertThat(pauses.next(CALL_TIMEOUT)).isZero();
 
-        pauses.replaced();
+        pauses.newClientUsed();
         pass(5);
         pauses.committed();
         pass(5);
@@ -29,7 +29,7 @@ class ReplacementPausesTest {
 
     @Test
     void withoutACommitThePauseIsUpToTwiceTheWastedTimeAndAtMostTheCallTimeout() {
-        pauses.replaced();
+        pauses.newClientUsed();
         pass(1);
         assertThat(longestOfManyPauses()).isBetween(Duration.ofMillis(1900), Duration.ofSeconds(2));
 
@@ -42,10 +42,10 @@ class ReplacementPausesTest {
 
     @Test
     void aCommitForgetsTheWastedTime() {
-        pauses.replaced();
+        pauses.newClientUsed();
         pass(3600);
         pauses.committed();
-        pauses.replaced();
+        pauses.newClientUsed();
         pass(1);
 
         assertThat(longestOfManyPauses()).isLessThanOrEqualTo(Duration.ofSeconds(2));
@@ -54,7 +54,7 @@ class ReplacementPausesTest {
     /** An outage would otherwise last longer for the application than for the brokers. */
     @Test
     void theRepetitionOfAFailedReplacementHasNoPause() {
-        pauses.replaced();
+        pauses.newClientUsed();
         pass(10);
 
         assertThat(pauses.next(CALL_TIMEOUT)).isPositive();
@@ -63,7 +63,7 @@ class ReplacementPausesTest {
 
     private Duration longestOfManyPauses() {
         return Stream.generate(() -> {
-                    pauses.replaced();
+                    pauses.newClientUsed();
                     return pauses.next(CALL_TIMEOUT);
                 })
                 .limit(200)

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -62,6 +63,27 @@ class CheckpointRulesTest extends ProducerFixture {
         cluster().produce(checkpoints.topic(), id, "0");
         restart(settings());
         assertThat(last().orElseThrow()).isEqualTo("0");
+    }
+
+    @Test
+    void anImportLearnsThatAWatchdogHasRecreatedItsProducer() {
+        commit("0", "1").orElseThrow();
+        CompletableFuture.runAsync(() -> recreate(producer)).join();
+
+        assertThat(error(producer.beginTransaction()).nextStep()).contains("call recreate()", "lastCheckpoint");
+
+        recreate(producer);
+        commit(last().orElseThrow(), "2").orElseThrow();
+        assertThat(probe().committedValues(out)).containsExactly("1", "2");
+    }
+
+    @Test
+    void anImportMayLeaveRecreateToAnotherThread() {
+        CompletableFuture.runAsync(() -> recreate(producer)).join();
+
+        commit(last().orElseThrow(), "1").orElseThrow();
+
+        assertThat(probe().committedValues(out)).containsExactly("1");
     }
 
     @Test

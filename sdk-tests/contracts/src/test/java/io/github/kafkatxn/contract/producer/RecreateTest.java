@@ -1,6 +1,7 @@
 package io.github.kafkatxn.contract.producer;
 
 import static io.github.kafkatxn.contract.support.Calls.error;
+import static io.github.kafkatxn.contract.support.Calls.retry;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,12 +9,15 @@ import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProducerFixture;
 import io.github.kafkatxn.metrics.TransactionMetrics;
+import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.TxnResult;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 
 /** {@code recreate()} replaces the client of one producer object. The fixture checks that no client stays open. */
@@ -94,6 +98,53 @@ class RecreateTest extends ProducerFixture {
         assertThat(recreated.join().action()).contains(Action.RETRY_CALL);
         init.release();
         assertThat(producer.beginTransaction().action()).contains(Action.RECREATE);
+        assertCanCommit(recreate(producer));
+    }
+
+    @Test
+    void aCloseWhileRecreateClosesTheOldClientIsNotLost() {
+        var closing = new CompletableFuture<Void>();
+        var closed = new CompletableFuture<Void>();
+        var producer = closeAfterTest(
+                TransactionalProducer.create(settings().build(), StringSerializer::new, () -> new StringSerializer() {
+                    @Override
+                    public void close() {
+                        closing.complete(null);
+                        closed.join();
+                    }
+                }));
+        retry(producer::init).orElseThrow();
+        var recreated = CompletableFuture.supplyAsync(producer::recreate);
+        closing.join();
+
+        var unused = producer.close(Duration.ofMillis(1));
+        closed.complete(null);
+
+        assertThat(recreated.join().action()).contains(Action.RETRY_CALL);
+        assertThat(producer.beginTransaction().action()).contains(Action.RECREATE);
+    }
+
+    @Test
+    void aWatchdogDoesNotHideAnIgnoredFailure() {
+        var producer = ready(settings());
+        var transaction = beginWithRecord(producer, topic("out"), "lost");
+        cluster().faults().on(ApiKey.END_TXN).answerWith(Errors.PRODUCER_FENCED);
+        var unused = transaction.commit();
+
+        CompletableFuture.runAsync(() -> recreate(producer)).join();
+
+        assertThat(error(producer.beginTransaction()).description()).contains("has ignored");
+        CompletableFuture.runAsync(() -> recreate(producer)).join();
+        assertCanCommit(producer);
+    }
+
+    @Test
+    void anOwnerThatRecreatesKnowsOfTheFailure() {
+        var producer = ready(settings());
+        var transaction = beginWithRecord(producer, topic("out"), "repeated");
+        cluster().faults().on(ApiKey.END_TXN).answerWith(Errors.PRODUCER_FENCED);
+        assertThat(transaction.commit()).isInstanceOf(TxnResult.ApplicationRecoverable.class);
+
         assertCanCommit(recreate(producer));
     }
 
