@@ -81,9 +81,11 @@ public record Rows(List<String> columns, List<String> lines) {
                     .newDecoder()
                     .decode(ByteBuffer.wrap(in.readAllBytes()))
                     .toString();
-            // UTF-16 without a mark can be valid UTF-8, but it has zeros.
+            // UTF-16 without a mark can be valid UTF-8.
             if (text.contains("\0")) {
-                throw new CharacterCodingException();
+                throw new IOException(
+                        "it has a NUL character. Remove that character, or, if the file is UTF-16 without a"
+                                + " byte order mark, add --encoding UTF-16LE");
             }
             return text;
         }

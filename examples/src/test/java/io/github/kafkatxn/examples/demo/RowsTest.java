@@ -126,6 +126,15 @@ class RowsTest {
         assertThat(Rows.read(file, encoding).lines()).endsWith("2," + last);
     }
 
+    /** These bytes are valid UTF-8 too. */
+    @Test
+    void utf16WithoutAMarkIsRejected() throws IOException {
+        Path file = Files.writeString(folder.resolve("in.txt"), "Привет\n", StandardCharsets.UTF_16LE);
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Rows.read(Optional.of(file)))
+                .withMessageContainingAll("NUL character", "--encoding UTF-16LE");
+    }
+
     @Test
     void aByteOrderMarkOverridesTheNamedEncoding() throws IOException {
         Path file = Files.writeString(folder.resolve("in.txt"), "\uFEFF5 €");
@@ -133,9 +142,9 @@ class RowsTest {
                 .containsExactly("5 €");
     }
 
-    /** Damaged UTF-8, the same after a byte order mark, a workbook, and Russian in UTF-16 without a mark. */
+    /** Damaged UTF-8, the same after a byte order mark, and a workbook. */
     @ParameterizedTest
-    @ValueSource(strings = {"c3bc20c3a420ff", "efbbbf61ff20ff", "504b03041400ff", "1f0440040a00"})
+    @ValueSource(strings = {"c3bc20c3a420ff", "efbbbf61ff20ff", "504b03041400ff"})
     void aFileThatIsNoTextIsRejected(String hex) throws IOException {
         Path file = Files.write(folder.resolve("in.txt"), HexFormat.of().parseHex(hex));
         assertThatIllegalArgumentException()
