@@ -69,6 +69,7 @@ class PoolLimitsTest extends ProducerFixture {
             String[] lines = Collections.nCopies(10_000, "x".repeat(1_000)).toArray(String[]::new);
 
             assertThat(send(pool, LONG, out, lines)).isInstanceOf(Committed.class);
+            assertThat(slow.hits()).as("writes").isLessThan(300);
         } finally {
             slow.remove();
         }
