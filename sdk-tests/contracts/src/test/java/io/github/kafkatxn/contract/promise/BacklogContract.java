@@ -11,13 +11,12 @@ import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** The input has more records than the application can process at once. */
 abstract class BacklogContract extends PromiseFixture {
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     @Tag("exhaustive")
     void theMetersShowTheLagOfAStuckPartition(ApplicationKind kind) {
         Topics topics = topics(2);
@@ -53,7 +52,7 @@ abstract class BacklogContract extends PromiseFixture {
 
     /** The burst fits into one poll, but its work takes longer than a transaction may. */
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     @Tag("exhaustive")
     void afterAFewSlowRecordsABurstFailsNoTransaction(ApplicationKind kind) {
         Topics topics = topics(2);

@@ -31,7 +31,9 @@ abstract class BrokenDeploymentContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EXCLUDE, names = "LIST_LOOP")
+    @EnumSource(
+            mode = EXCLUDE,
+            names = {"LIST_LOOP", "POLL"})
     void aWrongSerdeCostsOnlyTheLimitOfLetters(ApplicationKind kind) {
         Topics topics = topics(3);
         feedAll(topics, 100);
@@ -40,7 +42,9 @@ abstract class BrokenDeploymentContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EXCLUDE, names = "LIST_LOOP")
+    @EnumSource(
+            mode = EXCLUDE,
+            names = {"LIST_LOOP", "POLL"})
     @Tag("exhaustive")
     void outputsThatTheirTopicRefusesCostOnlyTheLimitOfLetters(ApplicationKind kind) {
         Topics topics = topics(3);
@@ -57,7 +61,9 @@ abstract class BrokenDeploymentContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EXCLUDE, names = "LIST_LOOP")
+    @EnumSource(
+            mode = EXCLUDE,
+            names = {"LIST_LOOP", "POLL"})
     void withoutALimitAFloodOfLettersDoesNotFillTheLog(ApplicationKind kind) {
         Topics topics = topics(1);
         feedAll(topics, 300);
@@ -76,7 +82,9 @@ abstract class BrokenDeploymentContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EXCLUDE, names = "LIST_LOOP")
+    @EnumSource(
+            mode = EXCLUDE,
+            names = {"LIST_LOOP", "POLL"})
     @Tag("client-side")
     void tombstonesDoNotHideAWrongSerde(ApplicationKind kind) {
         Topics topics = topics(3);
@@ -86,7 +94,9 @@ abstract class BrokenDeploymentContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EXCLUDE, names = "LIST_LOOP")
+    @EnumSource(
+            mode = EXCLUDE,
+            names = {"LIST_LOOP", "POLL"})
     @Tag("client-side")
     void aTombstoneShowsThatTheSerdeOfTheKeysWorks(ApplicationKind kind) {
         Topics topics = topics(1);

@@ -16,7 +16,6 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The coordinator refuses, loses or delays commits. */
@@ -49,7 +48,7 @@ class CommitFaultsTest extends PromiseFixture {
      * whether the transaction was committed.
      */
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     @Tag("exhaustive")
     void aPartitionWithoutNewRecordsDoesNotHideAnAbortedTransaction(ApplicationKind kind) {
         Topics topics = topics(2);
@@ -84,7 +83,7 @@ class CommitFaultsTest extends PromiseFixture {
 
     /** A commit takes the same time for any number of records, so smaller transactions would not be quicker. */
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     @Tag("exhaustive")
     void slowCommitsDoNotShrinkTransactions(ApplicationKind kind) {
         Topics topics = topics(2);

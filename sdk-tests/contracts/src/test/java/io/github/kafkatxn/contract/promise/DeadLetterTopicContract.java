@@ -14,7 +14,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 abstract class DeadLetterTopicContract extends PromiseFixture {
 
     @ParameterizedTest
-    @EnumSource(mode = EXCLUDE, names = "LIST_LOOP")
+    @EnumSource(
+            mode = EXCLUDE,
+            names = {"LIST_LOOP", "POLL"})
     void aCompactedTopicStopsTheStartEvenWithoutABadRecord(ApplicationKind kind) {
         Topics topics = topics(1);
         configureLetters(topics, "cleanup.policy", "compact,delete");
@@ -26,7 +28,9 @@ abstract class DeadLetterTopicContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EXCLUDE, names = "LIST_LOOP")
+    @EnumSource(
+            mode = EXCLUDE,
+            names = {"LIST_LOOP", "POLL"})
     void aTopicWithARetentionGetsEachLetter(ApplicationKind kind) {
         Topics topics = topics(1);
         configureLetters(topics, "retention.ms", "3600000");

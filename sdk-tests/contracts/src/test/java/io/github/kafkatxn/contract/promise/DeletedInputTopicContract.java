@@ -3,6 +3,7 @@ package io.github.kafkatxn.contract.promise;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -24,7 +25,7 @@ abstract class DeletedInputTopicContract extends PromiseFixture {
         CountDownLatch deleted = new CountDownLatch(1);
         feed(other, 0, 10);
 
-        Application application = start(settings(kind, topics, protocol)
+        Application application = start(impatient(kind, topics, protocol)
                 .consumerProperty("max.poll.interval.ms", 300_000)
                 .on(topics.input(), topics.copy())
                 .on(other.input(), other.copyHeldAt("0:0003", transforming, deleted)));
@@ -49,7 +50,7 @@ abstract class DeletedInputTopicContract extends PromiseFixture {
         CountDownLatch recreated = new CountDownLatch(1);
         List<String> old = feedTenAndForget(topics);
 
-        start(settings(kind, topics, protocol)
+        start(impatient(kind, topics, protocol)
                 .on(topics.input(), topics.copyHeldAt("0:0003", transforming, recreated))
                 .on(other.input(), other.copy()));
         await(transforming);
@@ -73,7 +74,7 @@ abstract class DeletedInputTopicContract extends PromiseFixture {
         CountDownLatch deleted = new CountDownLatch(1);
         List<String> old = feedTenAndForget(topics);
 
-        start(settings(kind, topics, protocol)
+        start(impatient(kind, topics, protocol)
                 .on(topics.input(), topics.copyHeldAt("0:0003", transforming, deleted))
                 .on(other.input(), other.copy()));
         await(transforming);
@@ -84,6 +85,12 @@ abstract class DeletedInputTopicContract extends PromiseFixture {
         createInputAgain(topics);
 
         assertEveryNewRecord(topics, old);
+    }
+
+    /** A transaction that polls learns of the deletion only when its offsets have timed out. */
+    private Setup impatient(ApplicationKind kind, Topics topics, Protocol protocol) {
+        Setup setup = settings(kind, topics, protocol);
+        return kind == ApplicationKind.POLL ? setup.loopCallTimeout(Duration.ofSeconds(2)) : setup;
     }
 
     /** The records are deleted with their topic, so their outputs may be missing. */

@@ -50,7 +50,7 @@ abstract class FailingCodeContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void anOutputAfterTheCommitStopsTheApplication(ApplicationKind kind) {
         Topics topics = topics(2);
         List<Outputs> kept = new CopyOnWriteArrayList<>();
@@ -69,7 +69,7 @@ abstract class FailingCodeContract extends PromiseFixture {
 
     /** Each second partition has a bad record, so a fetch from any broker has good records beside a bad one. */
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void aRecordThatAlwaysThrowsDelaysOnlyItsPartition(ApplicationKind kind) {
         Topics topics = topics(12);
         AtomicBoolean broken = new AtomicBoolean(true);
@@ -100,7 +100,7 @@ abstract class FailingCodeContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void anOutputThatIsTooLargeStopsAtItsInput(ApplicationKind kind) {
         Topics topics = topics(2);
 
@@ -108,7 +108,7 @@ abstract class FailingCodeContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void anOutputThatTheBrokerRefusesStopsAtItsInput(ApplicationKind kind) {
         Topics topics = topics(2);
         probe().configure(ConfigResource.Type.TOPIC, topics.out(), Map.of("max.message.bytes", "400000"));
@@ -117,7 +117,7 @@ abstract class FailingCodeContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void anOutputThatItsSerializerRefusesStopsAtItsInput(ApplicationKind kind) {
         Topics topics = topics(2);
         Serializer<String> refusing = (topic, value) -> {

@@ -40,6 +40,10 @@ class FormerCoordinatorTest {
         return PromiseFixture.withEachKind(1, 2);
     }
 
+    static Stream<Arguments> versionsExceptPoll() {
+        return PromiseFixture.withEachKindExceptPoll(1, 2);
+    }
+
     static Stream<Arguments> versionsAndOldOffsets() {
         return PromiseFixture.withEachKind(
                 Arguments.of(1, 1), Arguments.of(1, 2), Arguments.of(2, 1), Arguments.of(2, 2));
@@ -57,13 +61,13 @@ class FormerCoordinatorTest {
             sendWithFault(cluster, hideCommit(cluster));
 
             assertEachOutputOnce(cluster, application);
-            assertThat(events.settlements()).containsExactly(Settlement.COMMITTED);
+            assertSettled(kind, Settlement.COMMITTED);
         }
     }
 
     /** The admin client keeps asking the former coordinator. Only the write reaches the current one. */
     @ParameterizedTest
-    @MethodSource("versions")
+    @MethodSource("versionsExceptPoll")
     void theBrokerThatHasWrittenTheProbeDecides(ApplicationKind kind, int transactionVersion) {
         try (ReferenceCluster cluster = start(transactionVersion);
                 Application application = copy(kind, cluster)) {
@@ -91,7 +95,7 @@ class FormerCoordinatorTest {
             sendWithFault(cluster, cluster.faults().on(ApiKey.END_TXN).once().answerWith(Errors.PRODUCER_FENCED));
 
             assertEachOutputOnce(cluster, application);
-            assertThat(events.settlements()).containsExactly(Settlement.NOT_COMMITTED);
+            assertSettled(kind, Settlement.NOT_COMMITTED);
         }
     }
 
@@ -109,6 +113,10 @@ class FormerCoordinatorTest {
             assertThat(stop.orElseThrow()).contains("reports offset 1 for in-0", "has committed offset 2");
             assertThat(outputs(cluster)).containsExactly("a", "b", "c");
         }
+    }
+
+    private void assertSettled(ApplicationKind kind, Settlement settlement) {
+        assertThat(events.settlements()).isEqualTo(kind == ApplicationKind.POLL ? List.of() : List.of(settlement));
     }
 
     /** The coordinator commits, but the producer learns only that it is fenced. */

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
 
+import io.github.kafkatxn.contract.support.TopicsFixture.Topics;
 import io.github.kafkatxn.loop.Committed;
+import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
@@ -17,11 +19,27 @@ import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.errors.InterruptException;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The events at which a loop differs from a processor. With each kind, each record still has one output. */
+/**
+ * The events at which the kinds differ. With each kind, each record still has one output.
+ *
+ * <p>With {@code Transaction.poll}, the application owns the consumer and the recovery. So the tests with
+ * {@link ExceptPoll} are about these subjects, which that kind leaves to the application or to Kafka's consumer:
+ *
+ * <ul>
+ *   <li>a start at the end: it refuses {@code auto.offset.reset=latest};
+ *   <li>bad records, outages and slow code: it has no letters, back-off or smaller transactions, and replays whole
+ *       polls;
+ *   <li>errors with {@code STOP}, and exceptions of the consumer, even if they would pass: they end the program;
+ *   <li>the session, the memory and the waiting partitions of the consumer;
+ *   <li>the events, meters and warnings about positions, and the stop for two instances with one id;
+ *   <li>a recreated topic that ends at the old position: only the commit of its next record shows that.
+ * </ul>
+ */
 abstract class IntendedDifferencesContract extends PromiseFixture {
 
     /** A cooperative member can miss its heartbeats while the code of a loop runs. */
@@ -59,7 +77,7 @@ abstract class IntendedDifferencesContract extends PromiseFixture {
 
     /** The application chooses the id of a loop, so a loop cannot tell which ids belong to its group. It waits. */
     @ParameterizedTest
-    @MethodSource("kindsAndProtocols")
+    @MethodSource("kindsExceptPollAndProtocols")
     @SuppressWarnings("removal") // Only this constructor names a group without a member.
     @Tag("exhaustive")
     void onlyAProcessorAbortsTheTransactionOfACrashedMember(ApplicationKind kind, Protocol protocol) {
@@ -111,9 +129,42 @@ abstract class IntendedDifferencesContract extends PromiseFixture {
         }
     }
 
+    /** Only a loop or a processor commits its start, so that a restart does not skip records. */
+    @Test
+    void aPollRefusesToStartAtTheEnd() {
+        Topics topics = topics(2);
+
+        Application application = start(latest(ApplicationKind.POLL, topics).on(topics.input(), topics.copy()));
+
+        assertThat(awaitStop(application, StopReason.Kind.CONFIGURATION)).contains("auto.offset.reset=earliest");
+    }
+
+    /** The other kinds commit the records before the bad one. */
+    @Test
+    void aPollStopsAtARefusedOutputWithoutTheOtherRecordsOfItsPoll() {
+        Topics topics = topics(1);
+        appendInTransaction(topics, 0, List.of("0:0", "0:1"), true);
+
+        Application application = start(copy(ApplicationKind.POLL, topics)
+                .producerProperty("compression.type", "none")
+                .on(
+                        topics.input(),
+                        (record, outputs) -> outputs.send(
+                                topics.output(),
+                                record.key(),
+                                record.value().equals("0:1") ? "x".repeat(2 << 20) : record.value())));
+
+        assertThat(awaitStop(application, StopReason.Kind.POISON_RECORD)).contains("max.request.size");
+        assertThat(probe().committedValues(topics.out())).isEmpty();
+        start(copy(ApplicationKind.POLL, topics));
+        assertExactlyOnce(topics);
+    }
+
     /** A processor has no caller that could mistake an outage for an idle topic. */
     @ParameterizedTest
-    @EnumSource(mode = EXCLUDE, names = "PROCESSOR")
+    @EnumSource(
+            mode = EXCLUDE,
+            names = {"PROCESSOR", "POLL"})
     @Tag("exhaustive")
     void withoutABrokerEachCallOfAnIdleLoopFails(ApplicationKind kind) {
         Topics topics = topics(2);

@@ -1,11 +1,11 @@
 package io.github.kafkatxn.contract.promise;
 
-import io.github.kafkatxn.loop.LoopOutputs;
 import io.github.kafkatxn.loop.TransactionalLoop;
 import io.github.kafkatxn.processor.Outputs;
 import io.github.kafkatxn.processor.Topic;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -16,12 +16,13 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 /** Runs the transforms in a loop whose code receives a list of records. */
 final class ListLoop {
 
+    /** The serdes of an output run inside the producer's serializer, where the loop expects their exceptions. */
+    static final Serializer<Supplier<byte[]>> DEFERRED = (topic, bytes) -> bytes.get();
+
     private ListLoop() {}
 
     static Application start(Setup setup) {
-        // The serdes of an output run inside the producer's serializer, where the loop expects their exceptions.
-        Serializer<Supplier<byte[]>> deferred = (topic, bytes) -> bytes.get();
-        var builder = TransactionalLoop.builder(LoopApplication.producerSettings(setup), () -> deferred, () -> deferred)
+        var builder = TransactionalLoop.builder(LoopApplication.producerSettings(setup), () -> DEFERRED, () -> DEFERRED)
                 .consumerProperties(setup.connection)
                 .consumerProperties(setup.consumerProperties);
         setup.loopListener.ifPresent(builder::listener);
@@ -30,15 +31,18 @@ final class ListLoop {
         return new LoopApplication(
                 setup,
                 () -> loop.transact(
-                        LoopApplication.POLL,
-                        (records, outputs) -> transform(setup, records, new DirectOutputs(outputs))),
+                        LoopApplication.POLL, (records, outputs) -> transform(setup, records, outputs::send)),
                 loop::wakeup,
                 loop);
     }
 
     /** After an interrupt, this code returns without an exception and leaves out the other records. */
-    private static void transform(Setup setup, List<ConsumerRecord<String, String>> records, Outputs outputs)
+    static void transform(
+            Setup setup,
+            List<ConsumerRecord<String, String>> records,
+            Consumer<ProducerRecord<Supplier<byte[]>, Supplier<byte[]>>> send)
             throws Exception {
+        Outputs outputs = new DirectOutputs(send);
         setup.bulkCall.accept(records.size());
         for (ConsumerRecord<String, String> record : records) {
             if (Thread.currentThread().isInterrupted()) {
@@ -48,13 +52,14 @@ final class ListLoop {
         }
     }
 
-    private record DirectOutputs(LoopOutputs<Supplier<byte[]>, Supplier<byte[]>> outputs) implements Outputs {
+    private record DirectOutputs(Consumer<ProducerRecord<Supplier<byte[]>, Supplier<byte[]>>> target)
+            implements Outputs {
 
         @Override
         public <K, V> void send(Topic<K, V> topic, ProducerRecord<K, V> record) {
             Supplier<byte[]> key = () -> serialize(topic.newKeySerde(), record.topic(), record.key());
             Supplier<byte[]> value = () -> serialize(topic.newValueSerde(), record.topic(), record.value());
-            outputs.send(new ProducerRecord<>(
+            target.accept(new ProducerRecord<>(
                     record.topic(), record.partition(), record.timestamp(), key, value, record.headers()));
         }
 

@@ -40,7 +40,7 @@ abstract class MembersContract extends PromiseFixture {
     }
 
     static Stream<Arguments> earlierDefaults() {
-        return withEachKind(
+        return withEachKindExceptPoll(
                 Arguments.of(ASSIGNORS_OF_KAFKA, 45_000),
                 Arguments.of(CooperativeStickyAssignor.class.getName(), 10_000));
     }
@@ -110,7 +110,7 @@ abstract class MembersContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     @Tag("exhaustive")
     void oneOfTwoInstancesWithTheSameNameStops(ApplicationKind kind) {
         Topics topics = topics();

@@ -31,7 +31,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Each kind reads a backlog that is larger than its heap of 256 MB, in another JVM. */
 @Tag("exhaustive")
@@ -74,7 +73,7 @@ class MemoryTest extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void aCompressedBacklogThatAPlainConsumerCanReadIsFinished(ApplicationKind kind) throws Exception {
         assertThat(fetchedBytes(kind, "classic", compressed)).isPositive();
     }
@@ -151,6 +150,8 @@ class MemoryTest extends PromiseFixture {
             }
             // A processor stops reading the topic, and the partitions of a loop for lists take turns.
             BooleanSupplier hasLasted = () -> switch (kind) {
+                case POLL ->
+                    throw new IllegalArgumentException("the application limits the memory of its own consumer");
                 case PROCESSOR -> failures.get() > 100;
                 case LIST_LOOP -> failed.size() == FAILING_PARTITIONS;
                 case RECORD_LOOP -> failed.size() == FAILING_PARTITIONS && failures.get() > 5 * FAILING_PARTITIONS;

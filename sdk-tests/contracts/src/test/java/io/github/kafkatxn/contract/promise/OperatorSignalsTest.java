@@ -56,7 +56,7 @@ class OperatorSignalsTest extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void theGaugesFollowAFailureARestartAndCodeThatHangs(ApplicationKind kind) {
         Topics topics = topics(1);
         CountDownLatch answer = new CountDownLatch(1);
@@ -99,13 +99,13 @@ class OperatorSignalsTest extends PromiseFixture {
             upstream.commitTransaction();
             upstream.beginTransaction();
             upstream.send(new ProducerRecord<>(topics.in(), "open")).get();
-            for (ApplicationKind kind : ApplicationKind.values()) {
+            for (ApplicationKind kind : ApplicationKind.exceptPoll()) {
                 start(new Setup(kind, target().clientConfig(), kind.name())
                         .listener(metrics)
                         .on(topics.input(), (record, outputs) -> {}));
             }
 
-            for (ApplicationKind kind : ApplicationKind.values()) {
+            for (ApplicationKind kind : ApplicationKind.exceptPoll()) {
                 eventually("the warning of " + kind)
                         .atMost(Duration.ofMinutes(2))
                         .untilAsserted(() -> assertThat(

@@ -87,7 +87,7 @@ class OtherClusterTest extends PromiseFixture {
 
     /** The producer stays in the first cluster, whose coordinator would refuse the offsets of that member for ever. */
     @ParameterizedTest
-    @EnumSource(ApplicationKind.class)
+    @ExceptPoll
     void aConsumerInAnotherClusterStopsTheApplication(ApplicationKind kind) throws IOException {
         MisroutingProxy.Address ofConsumers = proxy.addAddress(InetAddress.getLoopbackAddress(), 0);
         Application application = startWorking(

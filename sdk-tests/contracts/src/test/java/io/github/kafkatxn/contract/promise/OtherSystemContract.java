@@ -26,7 +26,9 @@ abstract class OtherSystemContract extends PromiseFixture {
 
     /** The code for a list may have changed its records, so that loop must fetch them again. */
     @ParameterizedTest
-    @EnumSource(mode = EXCLUDE, names = "LIST_LOOP")
+    @EnumSource(
+            mode = EXCLUDE,
+            names = {"LIST_LOOP", "POLL"})
     @Tag("exhaustive")
     void aFailureThatPassesIsRepeatedFromMemory(ApplicationKind kind) {
         Topics topics = topics(4);
@@ -51,7 +53,7 @@ abstract class OtherSystemContract extends PromiseFixture {
 
     /** The service allows 200 calls in each period. A period ends after twelve refusals, and the fourth is the last. */
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     @Tag("exhaustive")
     void underARateLimitAQuarterOfTheCallsIsCommitted(ApplicationKind kind) {
         Topics topics = topics(3);
@@ -98,7 +100,9 @@ abstract class OtherSystemContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EXCLUDE, names = "PROCESSOR")
+    @EnumSource(
+            mode = EXCLUDE,
+            names = {"PROCESSOR", "POLL"})
     void whileARecordBacksOffNoCallOfALoopSucceeds(ApplicationKind kind) {
         Topics topics = topics(1);
         AtomicInteger failures = new AtomicInteger();

@@ -15,7 +15,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 @OnCluster(OnCluster.Kind.REFERENCE)
 class PartitionerTest extends PromiseFixture {
     @ParameterizedTest
-    @EnumSource(mode = EXCLUDE, names = "LIST_LOOP")
+    @EnumSource(
+            mode = EXCLUDE,
+            names = {"LIST_LOOP", "POLL"})
     void thePartitionerPlacesTheOutputsButNoDeadLetter(ApplicationKind kind) {
         Topics topics = new Topics(unique("group"), topic("in", 1), topic("out", 4), topic("dead", 1), 1);
         feed(topics, 0, 20);

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class PassingErrorsTest extends PromiseFixture {
 
     static Stream<Arguments> errors() {
-        return withEachKind(
+        return withEachKindExceptPoll(
                 Arguments.of(ApiKey.PRODUCE, Errors.TOPIC_AUTHORIZATION_FAILED),
                 Arguments.of(ApiKey.FETCH, Errors.TOPIC_AUTHORIZATION_FAILED),
                 Arguments.of(ApiKey.TXN_OFFSET_COMMIT, Errors.GROUP_AUTHORIZATION_FAILED),

@@ -31,7 +31,7 @@ class PositionFaultsTest extends PromiseFixture {
 
     /** The first instance gets no start offset for one partition. The next one also subscribes to another topic. */
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     @Tag("exhaustive")
     void aStaggeredFirstStartAndANewTopicFollowTheSetting(ApplicationKind kind) {
         Topics topics = topics(2);
@@ -86,7 +86,7 @@ class PositionFaultsTest extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @MethodSource("kindsAndProtocols")
+    @MethodSource("kindsExceptPollAndProtocols")
     @Tag("exhaustive")
     void aPartitionWhoseStartIsUnknownWaitsAlone(ApplicationKind kind, Protocol protocol) {
         Topics topics = topics(2);
@@ -150,7 +150,7 @@ class PositionFaultsTest extends PromiseFixture {
      * where the application has continued.
      */
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void afterAnUncleanLeaderElectionOnlyReplacedRecordsAreRead(ApplicationKind kind) {
         Topics topics = topics(1);
         feedUniqueKeys(topics, 0, 10);

@@ -25,7 +25,6 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -34,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 abstract class PositionsContract extends PromiseFixture {
     /** The first record arrives soon after the first start, and waits for a database until the restart. */
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void aRestartDuringAnOutageSkipsNoRecord(ApplicationKind kind) {
         Topics topics = topics(2);
         AtomicReference<String> first = new AtomicReference<>();
@@ -59,7 +58,7 @@ abstract class PositionsContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void aPartitionThatIsAddedLaterIsReadFromItsBeginning(ApplicationKind kind) {
         Topics topics = topics(1);
         Application first = start(latest(kind, topics).on(topics.input(), topics.copy()));
@@ -80,7 +79,7 @@ abstract class PositionsContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void aPartitionThatIsAddedToARunningGroupIsReadFromItsBeginning(ApplicationKind kind) {
         Topics topics = topics(2);
         CountDownLatch transforming = new CountDownLatch(1);
@@ -104,7 +103,7 @@ abstract class PositionsContract extends PromiseFixture {
 
     /** The last record of one partition fills a poll, so its marker arrives alone. The other one ends with an abort. */
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void retentionThatPassesTheLastMarkerSkipsNothing(ApplicationKind kind) {
         Topics topics = topics(2);
         ProcessorEvents events = new ProcessorEvents();
@@ -132,7 +131,7 @@ abstract class PositionsContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void aPartitionWhoseOffsetWasDeletedAfterTheFirstStartIsReadFromItsBeginning(ApplicationKind kind) {
         Topics topics = topics(2);
         Application first = start(latest(kind, topics).on(topics.input(), topics.copy()));
@@ -152,7 +151,7 @@ abstract class PositionsContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void afterRetentionTheMemberReadsTheRecordsThatStillExist(ApplicationKind kind) {
         Topics topics = topics(2);
         feed(topics, 0, 10);
@@ -172,7 +171,7 @@ abstract class PositionsContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void aCommittedOffsetThatNoLongerExistsIsReported(ApplicationKind kind) {
         Topics topics = topics(2);
         feedUniqueKeys(topics, 0, 5);
@@ -204,7 +203,7 @@ abstract class PositionsContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void withoutAnOffsetAndAResetPolicyTheApplicationNamesAllPartitions(ApplicationKind kind) {
         Topics topics = topics(2);
 
@@ -216,7 +215,7 @@ abstract class PositionsContract extends PromiseFixture {
 
     /** The group has not processed a record yet when it restarts. */
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void aGroupThatStartsAtTheEndDoesNotSkipRecordsDuringARestart(ApplicationKind kind) {
         Topics topics = topics(2);
         feedUniqueKeys(topics, 0, 5);
@@ -233,7 +232,7 @@ abstract class PositionsContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void latestSkipsOnlyTheDeletedRecordsOfARunningGroup(ApplicationKind kind) {
         Topics topics = topics(2);
         feedUniqueKeys(topics, 0, 5);

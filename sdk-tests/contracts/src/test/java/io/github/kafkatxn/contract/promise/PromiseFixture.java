@@ -42,7 +42,15 @@ abstract class PromiseFixture extends ProcessorFixture {
 
     /** {@return each case with each kind as its first argument} A case is one value, or {@link Arguments}. */
     static Stream<Arguments> withEachKind(Object... cases) {
-        return Stream.of(ApplicationKind.values())
+        return withKinds(List.of(ApplicationKind.values()), cases);
+    }
+
+    static Stream<Arguments> withEachKindExceptPoll(Object... cases) {
+        return withKinds(ApplicationKind.exceptPoll(), cases);
+    }
+
+    private static Stream<Arguments> withKinds(List<ApplicationKind> kinds, Object... cases) {
+        return kinds.stream()
                 .flatMap(kind -> Stream.of(cases).map(each -> {
                     Stream<Object> values =
                             each instanceof Arguments several ? Stream.of(several.get()) : Stream.of(each);
@@ -52,6 +60,10 @@ abstract class PromiseFixture extends ProcessorFixture {
 
     static Stream<Arguments> kindsAndProtocols() {
         return withEachKind(Protocol.CLASSIC, Protocol.CONSUMER);
+    }
+
+    static Stream<Arguments> kindsExceptPollAndProtocols() {
+        return withEachKindExceptPoll(Protocol.CLASSIC, Protocol.CONSUMER);
     }
 
     /** An application with default timeouts that stops at a record that it cannot process. */

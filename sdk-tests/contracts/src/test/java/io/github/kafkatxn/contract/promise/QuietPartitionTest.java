@@ -72,6 +72,8 @@ class QuietPartitionTest extends PromiseFixture {
                 new Variant("processor-without-own-commit", this::processor).restarted(),
                 new Variant("loop", loop(ApplicationKind.LIST_LOOP)),
                 new Variant("loop-without-own-commit", loop(ApplicationKind.RECORD_LOOP)).restarted(),
+                new Variant("poll", loop(ApplicationKind.POLL)),
+                new Variant("poll-without-own-commit", loop(ApplicationKind.POLL)).restarted(),
                 new Variant("retry-topic", this::throughRetryTopic),
                 new Variant("tenant-without-acl", new Tenant()));
     }

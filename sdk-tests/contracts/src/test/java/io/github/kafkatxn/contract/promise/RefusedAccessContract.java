@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 abstract class RefusedAccessContract extends PromiseFixture {
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void theApplicationContinuesWhenItMayWriteAgain(ApplicationKind kind) {
         Topics topics = topics(2);
         try (Acls acls = acls()) {
@@ -47,7 +47,9 @@ abstract class RefusedAccessContract extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LIST_LOOP")
+    @EnumSource(
+            mode = EnumSource.Mode.EXCLUDE,
+            names = {"LIST_LOOP", "POLL"})
     void deadLettersNeedNoAclForTheSettingsOfTheirTopic(ApplicationKind kind) {
         Topics topics = topics(1);
         feed(topics, 0, 3);

@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.MemberDescription;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,7 +26,7 @@ class ScaleOutTest extends PromiseFixture {
     @Test
     @Timeout(240)
     void noHealthyMemberIsExpelled() {
-        var runs = Stream.of(ApplicationKind.values())
+        var runs = ApplicationKind.exceptPoll().stream()
                 .map(kind -> CompletableFuture.runAsync(() -> scaleOut(kind), task -> new Thread(task).start()))
                 .toList();
 

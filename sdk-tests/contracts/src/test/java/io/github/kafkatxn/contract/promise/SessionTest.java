@@ -20,7 +20,6 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -30,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class SessionTest extends PromiseFixture {
 
     static Stream<Arguments> sessions() {
-        Stream<Arguments> withAssignor = Stream.of(ApplicationKind.values())
+        Stream<Arguments> withAssignor = ApplicationKind.exceptPoll().stream()
                 .map(kind -> Arguments.of(
                         kind,
                         "partition.assignment.strategy",
@@ -38,7 +37,7 @@ class SessionTest extends PromiseFixture {
                         kind == ApplicationKind.PROCESSOR ? 10_000 : 45_000));
         return Stream.concat(
                 withAssignor,
-                withEachKind(
+                withEachKindExceptPoll(
                         Arguments.of("client.id", "any", 10_000),
                         Arguments.of("session.timeout.ms", "20000", 20_000),
                         Arguments.of("heartbeat.interval.ms", "12000", 45_000),
@@ -59,7 +58,7 @@ class SessionTest extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void theMemberFallsBackIfTheBrokerRefusesTheSession(ApplicationKind kind) {
         Topics topics = topics(2);
         feed(topics, 0, 5);
@@ -78,7 +77,7 @@ class SessionTest extends PromiseFixture {
 
     /** No request has the interval, but the consumer passes its properties to an interceptor. */
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void aMemberSendsAHeartbeatEachSecond(ApplicationKind kind) {
         Topics topics = topics(2);
 
@@ -100,7 +99,7 @@ class SessionTest extends PromiseFixture {
 
     /** The restarted instance begins a rebalance, which waits until the session of the crashed one ends. */
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     @Tag("exhaustive")
     void theSurvivorOfACrashContinuesAndAProcessorKeepsItsPartitions(ApplicationKind kind) {
         Topics topics = topics(4);
@@ -134,7 +133,7 @@ class SessionTest extends PromiseFixture {
     }
 
     @ParameterizedTest
-    @MethodSource("kindsAndProtocols")
+    @MethodSource("kindsExceptPollAndProtocols")
     @Tag("exhaustive")
     void aRestartAfterACrashWaitsForItsGroupInstanceId(ApplicationKind kind, Protocol protocol) {
         Topics topics = topics(2);

@@ -21,7 +21,6 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** An input topic is deleted and created again between two requests of the consumer. Only the topic id shows that. */
@@ -30,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class UnnoticedRecreationTest extends PromiseFixture {
 
     @ParameterizedTest
-    @EnumSource
+    @ExceptPoll
     void withTheResetPolicyLatestEachPartitionOfTheNewTopicIsReadFromTheStart(ApplicationKind kind) {
         Topics topics = topics(24);
         ProcessorEvents events = new ProcessorEvents();
@@ -47,7 +46,7 @@ class UnnoticedRecreationTest extends PromiseFixture {
     }
 
     static Stream<Arguments> secondAnswers() {
-        return withEachKind("correct", "error", "stale");
+        return withEachKindExceptPoll("correct", "error", "stale");
     }
 
     @ParameterizedTest

@@ -65,9 +65,33 @@ final class Payer implements AutoCloseable {
         settings = ProducerSettings.builder()
                 .bootstrapServers(kafka.bootstrapServers())
                 .transactionalId(id);
-        properties.putAll(Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", GROUP));
-        properties.putAll(Map.of("enable.auto.commit", false, "isolation.level", "read_committed"));
-        properties.putAll(Map.of("auto.offset.reset", "earliest", "fetch.max.wait.ms", 20));
+        properties.putAll(consumerProperties(kafka.bootstrapServers(), GROUP));
+    }
+
+    static Map<String, Object> consumerProperties(String servers, String group) {
+        return Map.of(
+                "bootstrap.servers",
+                servers,
+                "group.id",
+                group,
+                "enable.auto.commit",
+                false,
+                "isolation.level",
+                "read_committed",
+                "auto.offset.reset",
+                "earliest",
+                "fetch.max.wait.ms",
+                20);
+    }
+
+    static Consumer<String, String> consumerOfOrders(Map<String, Object> properties) {
+        return new KafkaConsumer<>(properties, new StringDeserializer(), (topic, data) -> {
+            String value = new String(data, StandardCharsets.UTF_8);
+            if (value.equals(UNREADABLE)) {
+                throw new SerializationException("no order");
+            }
+            return value;
+        });
     }
 
     /** @param membership a value of {@code group.protocol}, or "assign" */
@@ -87,13 +111,7 @@ final class Payer implements AutoCloseable {
         if (membership.equals("classic")) {
             properties.put("heartbeat.interval.ms", 100);
         }
-        consumer = new KafkaConsumer<>(properties, new StringDeserializer(), (topic, data) -> {
-            String value = new String(data, StandardCharsets.UTF_8);
-            if (value.equals(UNREADABLE)) {
-                throw new SerializationException("no order");
-            }
-            return value;
-        });
+        consumer = consumerOfOrders(properties);
         if (membership.equals("assign")) {
             consumer.assign(inputs);
         } else {
@@ -117,11 +135,14 @@ final class Payer implements AutoCloseable {
     }
 
     /** @param afterCall receives the name and the result of each call */
-    @SuppressWarnings("unchecked")
     void wrapConsumer(BiConsumer<String, Object> afterCall) {
-        Consumer<String, String> real = consumer;
-        consumer = (Consumer<String, String>) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {Consumer.class}, (proxy, method, arguments) -> {
+        consumer = wrap(consumer, afterCall);
+    }
+
+    @SuppressWarnings("unchecked")
+    static Consumer<String, String> wrap(Consumer<String, String> real, BiConsumer<String, Object> afterCall) {
+        return (Consumer<String, String>) Proxy.newProxyInstance(
+                Payer.class.getClassLoader(), new Class<?>[] {Consumer.class}, (proxy, method, arguments) -> {
                     try {
                         Object result = method.invoke(real, arguments);
                         afterCall.accept(method.getName(), result);
