@@ -20,7 +20,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 final class SoakInstance {
     static final String MEMORY = "memory ";
     static final String STOPPED = "stopped ";
-    private static final Duration MEMORY_INTERVAL = Duration.ofSeconds(30);
+    static final Duration MEMORY_INTERVAL = Duration.ofSeconds(30);
 
     private final Topic<String, Integer> output;
     private final int otherSystem;
@@ -33,7 +33,8 @@ final class SoakInstance {
     /**
      * Runs the instance.
      *
-     * @param args bootstrap servers, group, group protocol, input, output, dead-letter topic, port of the other system
+     * @param args bootstrap servers, group, group protocol, input, output, dead-letter topic, port of the other system,
+     *     name of the instance
      */
     public static void main(String[] args) throws Exception {
         SoakInstance instance = new SoakInstance(SoakRecord.topic(args[4]), Integer.parseInt(args[6]));
@@ -43,9 +44,7 @@ final class SoakInstance {
                 .deadLetterTopic(args[5])
                 .build();
         processor.start();
-        Thread input = new Thread(() -> stopAtEndOfInput(processor), "end-of-input");
-        input.setDaemon(true);
-        input.start();
+        atEndOfInput(processor::stop);
 
         Optional<StopReason> reason = Optional.empty();
         while (reason.isEmpty()) {
@@ -57,7 +56,13 @@ final class SoakInstance {
         }
     }
 
-    private static void stopAtEndOfInput(ExactlyOnceProcessor processor) {
+    static void atEndOfInput(Runnable stop) {
+        Thread input = new Thread(() -> stopAtEndOfInput(stop), "end-of-input");
+        input.setDaemon(true);
+        input.start();
+    }
+
+    private static void stopAtEndOfInput(Runnable stop) {
         try {
             while (System.in.read() >= 0) {
                 // The test sends no data. It only closes the stream.
@@ -65,10 +70,10 @@ final class SoakInstance {
         } catch (IOException e) {
             System.err.println("standard input: " + e);
         }
-        processor.stop();
+        stop.run();
     }
 
-    private static void printMemory() {
+    static void printMemory() {
         System.gc();
         long heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
         System.out.println(MEMORY + (heap >> 10));
@@ -84,6 +89,10 @@ final class SoakInstance {
         if (record.isBad()) {
             throw new IllegalArgumentException("bad record " + record);
         }
+        work(record, otherSystem);
+    }
+
+    static void work(SoakRecord record, int otherSystem) throws IOException, InterruptedException {
         if (record.isSlow()) {
             Thread.sleep(500);
         }

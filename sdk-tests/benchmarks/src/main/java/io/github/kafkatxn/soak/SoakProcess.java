@@ -19,11 +19,12 @@ final class SoakProcess {
     /**
      * Starts an instance.
      *
+     * @param program has the main method
      * @param arguments of the instance
      * @param log receives its log
      * @param stops receives the reason if the instance stops without a request
      */
-    SoakProcess(List<String> arguments, Path log, List<String> stops) throws IOException {
+    SoakProcess(Class<?> program, List<String> arguments, Path log, List<String> stops) throws IOException {
         this.stops = stops;
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -33,7 +34,7 @@ final class SoakProcess {
                 "-Dbench.log.kafka=WARN",
                 "-cp",
                 System.getProperty("java.class.path"),
-                SoakInstance.class.getName()));
+                program.getName()));
         command.addAll(arguments);
         process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
