@@ -75,7 +75,11 @@ class BadRecordGuideTest {
             String source = e.topicPartition() + "@" + e.offset();
             sources.add(source);
             transaction.send(new ProducerRecord<>("orders-dead", source, "see the input"));
-            consumer.seek(e.topicPartition(), e.offset() + 1); // The commit adds this offset.
+            try {
+                consumer.seek(e.topicPartition(), e.offset() + 1); // The commit adds this offset.
+            } catch (IllegalStateException lost) { // With group.protocol=consumer, a partition can go at any time.
+                transaction.fail(lost);
+            }
             return ConsumerRecords.empty();
         }
     }
