@@ -74,7 +74,7 @@ final class RandomPayer {
             boolean twoConsumers,
             boolean slow) {
         static Program draw(long seed, SplittableRandom random, boolean slow) {
-            Assignment assignment = Assignment.values()[Math.floorMod(seed, 4)];
+            Assignment assignment = List.of(Assignment.values()).get(Math.floorMod(seed, 4));
             return new Program(
                     assignment,
                     2 + random.nextInt(2),
