@@ -87,10 +87,9 @@ abstract class DeletedInputTopicContract extends PromiseFixture {
         assertEveryNewRecord(topics, old);
     }
 
-    /** A transaction that polls learns of the deletion only when its offsets have timed out. */
+    /** A transaction learns of the deletion only when its offsets have waited for the call timeout. */
     private Setup impatient(ApplicationKind kind, Topics topics, Protocol protocol) {
-        Setup setup = settings(kind, topics, protocol);
-        return kind == ApplicationKind.POLL ? setup.loopCallTimeout(Duration.ofSeconds(2)) : setup;
+        return settings(kind, topics, protocol).loopCallTimeout(Duration.ofSeconds(2));
     }
 
     /** The records are deleted with their topic, so their outputs may be missing. */
