@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HomeCluster implements ClusterResourceListener {
     /** What a person must do about {@link #departure}. */
-    public static final String REMEDY = "check bootstrap.servers and where it leads, and restart the application.";
+    public static final String REMEDY = "check bootstrap.servers and where it leads, and restart the application."
+            + " A test whose broker has restarted empty needs new settings, or a new builder.";
 
     private @Nullable String first;
     private volatile @Nullable String other;
