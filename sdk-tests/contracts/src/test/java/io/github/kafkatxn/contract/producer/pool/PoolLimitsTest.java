@@ -2,6 +2,9 @@ package io.github.kafkatxn.contract.producer.pool;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
@@ -30,6 +33,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
@@ -88,6 +93,37 @@ class PoolLimitsTest extends ProducerFixture {
 
             assertThat(result).isInstanceOf(Committed.class);
         }
+    }
+
+    /** In the order of the caller, nearly each record would need its own record batch, and wait for the buffer. */
+    @Test
+    void fillsTheRecordBatchesOfKeysThatAlternateBetween300Partitions() {
+        String out = probe().createTopic(unique("out"), 300);
+        String journal = probe().createTopic(unique("journal"), 1);
+        List<String> numbers =
+                IntStream.range(0, 10_000).mapToObj(String::valueOf).toList();
+        FaultRule slow =
+                cluster().faults().on(ApiKey.PRODUCE).topic(out).everyTime().delayAnswer(Duration.ofMillis(20));
+        try (TransactionPool<String, String> pool = pool(defaults(), 1)) {
+            BatchResult result = pool.run(LONG, batch -> {
+                for (int i = 0; i < numbers.size(); i++) {
+                    batch.send(new ProducerRecord<>(out, "key" + i % 2_000, numbers.get(i)));
+                    batch.send(new ProducerRecord<>(journal, i % 3 == 0 ? null : "key" + i, numbers.get(i)));
+                }
+            });
+
+            assertThat(result).isInstanceOf(Committed.class);
+            assertThat(slow.hits()).as("writes").isLessThan(50);
+        } finally {
+            slow.remove();
+        }
+        assertThat(probe().committedValues(journal)).isEqualTo(numbers);
+        var written = probe().committedRecords(out);
+        assertThat(written).hasSameSizeAs(numbers);
+        written.stream()
+                .collect(groupingBy(
+                        ConsumerRecord::partition, mapping(record -> Integer.valueOf(record.value()), toList())))
+                .forEach((partition, values) -> assertThat(values).isSorted());
     }
 
     /** An endpoint of a web server writes to a topic that was deleted. The other endpoints must continue to work. */
