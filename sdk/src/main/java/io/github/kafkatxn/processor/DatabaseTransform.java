@@ -75,6 +75,15 @@ public interface DatabaseTransform<K, V> {
     default void requireNotHandedOver(String group, String topic) {}
 
     /**
+     * {@return the ids of the topics whose positions a renamed group has {@linkplain #handOver taken}}
+     *
+     * @param group the consumer group that has lost them
+     */
+    default Set<Uuid> handedOverTopicIds(String group) {
+        return Set.of();
+    }
+
+    /**
      * Finds the other ids under which a group has applied records of a topic. The processor uses them to detect a move
      * to a mirrored cluster.
      *

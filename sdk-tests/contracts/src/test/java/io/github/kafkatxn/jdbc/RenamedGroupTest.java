@@ -228,12 +228,7 @@ class RenamedGroupTest {
     void aGroupWithRetriesCanBeRenamedAndReturnToItsOldId() throws Exception {
         shop.create(shop.topic("retry"), 1, Map.of());
         payAfterOneRetry(shop.name, "none", "a", "b");
-        shop.admin
-                .alterConsumerGroupOffsets(
-                        "renamed",
-                        Map.of(shop.firstPartition, offsetsOf(shop.name).get(shop.firstPartition)))
-                .all()
-                .get();
+        copyInputOffset(shop.name, "renamed");
 
         payAfterOneRetry("renamed", shop.name, "a", "b", "c");
         shop.admin
@@ -242,6 +237,65 @@ class RenamedGroupTest {
                 .get();
 
         payAfterOneRetry(shop.name, "renamed", "a", "b", "c", "d");
+    }
+
+    /** The old group keeps its positions in the deleted topic, so it does not look new. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aGroupWhoseInputWasOnceRecreatedReturnsOnlyWithTheStepsOfARename(boolean takesSteps) throws Exception {
+        shop.execute("INSERT INTO #positions VALUES ('" + shop.name + "', 'AAAAAAAAAAAAAAAAAAAAAg', 0, '"
+                + shop.orders.name() + "', 7, 0)");
+        copyOffsets(0);
+        shop.order("b");
+        Processor renamed = shop.start(renamed(shop.pool).formerGroups(shop.name::equals));
+        shop.assertPaid("a", "b");
+        renamed.close();
+        shop.order("c");
+
+        if (!takesSteps) {
+            assertThat(Shop.stopMessage(shop.start(shop::pay))).contains("has taken over", "formerGroups");
+            assertThat(shop.applied()).containsExactlyInAnyOrder("a", "b");
+            return;
+        }
+        shop.admin
+                .alterConsumerGroupOffsets(shop.name, offsetsOf("renamed"))
+                .all()
+                .get();
+        Processor returned = shop.start(shop.processor(shop.database, shop::pay).formerGroups("renamed"::equals));
+
+        Shop.await(() -> returned.stopReason().isPresent() || shop.applied().size() > 2);
+        assertThat(returned.stopReason()).isEmpty();
+        shop.assertPaid("a", "b", "c");
+    }
+
+    /** The last group reads the retry topic from its beginning, where it meets a retry of the first one. */
+    @Test
+    void aGroupWithRetriesCanBeRenamedTwice() throws Exception {
+        shop.create(shop.topic("retry"), 1, Map.of());
+        payAfterOneRetry(shop.name, "none", "a", "b");
+        copyInputOffset(shop.name, "renamed");
+        payAfterOneRetry("renamed", shop.name, "a", "b", "c");
+        copyInputOffset("renamed", "third");
+
+        payAfterOneRetry("third", "renamed", "a", "b", "c", "d");
+    }
+
+    @Test
+    void aRenamedGroupPassesAForeignRecordInItsRetryTopic() throws Exception {
+        shop.create(shop.topic("retry"), 1, Map.of());
+        shop.write(shop.topic("retry"), 0, List.of("no retry"));
+        payAfterOneRetry(shop.name, "none", "a", "b");
+        copyInputOffset(shop.name, "renamed");
+
+        payAfterOneRetry("renamed", shop.name, "a", "b", "c");
+    }
+
+    private void copyInputOffset(String from, String to) throws Exception {
+        shop.admin
+                .alterConsumerGroupOffsets(
+                        to, Map.of(shop.firstPartition, offsetsOf(from).get(shop.firstPartition)))
+                .all()
+                .get();
     }
 
     /** Orders the last of the values. */

@@ -242,6 +242,11 @@ public final class JdbcTransform<K, V> implements DatabaseTransform<K, V> {
     }
 
     @Override
+    public Set<Uuid> handedOverTopicIds(String group) {
+        return readPositions("group " + group, sql -> PositionHandover.markedIds(sql, group));
+    }
+
+    @Override
     public Map<String, Long> formerTopicIds(String group, String topic, Uuid id) {
         return readPositions("topic " + topic, new TopicRows(group, id.toString(), topic)::formerIds);
     }

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
@@ -84,6 +85,11 @@ final class PositionHandover {
     static boolean isMarked(Sql sql, String group, String column, String value) throws SQLException {
         String marked = "SELECT 1 FROM #positions WHERE group_id = ? AND " + column + " = ? AND lock_id = ? LIMIT 1";
         return !sql.query(marked, row -> true, group, value, HANDED_OVER).isEmpty();
+    }
+
+    static Set<Uuid> markedIds(Sql sql, String group) throws SQLException {
+        String marked = "SELECT DISTINCT topic_id FROM #positions WHERE group_id = ? AND lock_id = ?";
+        return Set.copyOf(sql.query(marked, row -> Uuid.fromString(row.getString(1)), group, HANDED_OVER));
     }
 
     static ConfigException refusal(String tablePrefix, String group, String topic) {

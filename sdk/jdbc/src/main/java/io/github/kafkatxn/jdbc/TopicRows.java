@@ -32,8 +32,10 @@ record TopicRows(String group, String topicId, String topic) {
 
     /** {@return the other ids of the topic, with their number of rows of outputs; empty if this id is in use} */
     Map<String, Long> formerIds(Sql sql) throws SQLException {
+        // An id that was handed over is no move. The command that accepts a move would clear its marks.
         if (!sql.query("SELECT 1" + USED + " AND topic_id = ? LIMIT 1", row -> true, group, topicId)
-                .isEmpty()) {
+                        .isEmpty()
+                || PositionHandover.isMarked(sql, group, "topic_id", topicId)) {
             return Map.of();
         }
         String others = "SELECT DISTINCT topic_id" + USED + " AND topic_name = ? AND topic_id <> ?";

@@ -32,8 +32,12 @@ public final class GroupHandover {
      * @param obstacle what is missing before the group may apply the topics
      * @param positions the positions of each former group in these topics and in the retry topics. It omits other topic
      *     ids, because the former group may still be running in another cluster
+     * @param withOffset the partitions for which this group has an offset in Kafka
      */
-    record Result(Optional<String> obstacle, Map<String, Map<TopicIdPartition, Long>> positions) {}
+    record Result(
+            Optional<String> obstacle,
+            Map<String, Map<TopicIdPartition, Long>> positions,
+            Set<TopicPartition> withOffset) {}
 
     private final String group;
     private final Set<String> retryTopics;
@@ -75,12 +79,28 @@ public final class GroupHandover {
                 kept.keySet().removeIf(partition -> !exists(partition, existing));
                 here.put(old, kept);
             });
-            return new Result(obstacle(admin, topics, existing, begun, former, deadline), here);
+            Map<TopicPartition, Long> own = offsets(admin, group, deadline);
+            return new Result(obstacle(admin, topics, existing, own, begun, former, deadline), here, own.keySet());
         } catch (AuthorizationException e) {
             return new Result(
-                    Optional.of("allow Describe for the groups and their topics (" + e.getMessage() + ")"), Map.of());
+                    Optional.of("allow Describe for the groups and their topics (" + e.getMessage() + ")"),
+                    Map.of(),
+                    Set.of());
         } catch (KafkaException e) {
             throw new OutageException("Could not compare the offsets of " + group + " and " + former.keySet(), e);
+        }
+    }
+
+    /**
+     * {@return the topics of these partitions that have the same id in this cluster}
+     *
+     * @throws OutageException if the brokers do not answer
+     */
+    Set<String> topicsHere(Set<TopicIdPartition> partitions) {
+        try (ClusterAdmin admin = ClusterAdmin.open(client.apply(TIMEOUT))) {
+            return topicsHere(admin, partitions, Deadline.in(TIMEOUT));
+        } catch (KafkaException e) {
+            throw new OutageException("Could not describe the topics of the group " + group, e);
         }
     }
 
@@ -88,10 +108,10 @@ public final class GroupHandover {
             ClusterAdmin admin,
             Set<String> topics,
             Map<String, TopicDescription> existing,
+            Map<TopicPartition, Long> own,
             Set<TopicIdPartition> begun,
             Map<String, Map<TopicIdPartition, Long>> former,
             Deadline deadline) {
-        Map<TopicPartition, Long> own = offsets(admin, group, deadline);
         Map<TopicPartition, Long> committed = new HashMap<>();
         Map<TopicPartition, Long> finished = new HashMap<>();
         Set<String> recreated = new HashSet<>(topics);
@@ -120,7 +140,8 @@ public final class GroupHandover {
             }
             offsets.forEach((partition, offset) -> committed.merge(partition, offset, Math::max));
         }
-        if (!recreated.isEmpty() && !hasBegunHere(admin, begun, deadline)) {
+        // A group with a position in this cluster has not moved unnoticed. So a topic with another id was recreated.
+        if (!recreated.isEmpty() && topicsHere(admin, begun, deadline).isEmpty()) {
             String step = begun.isEmpty()
                     ? "first let the old group apply a record of " + recreated
                     : "treat the old group as a second group until " + group + " has applied a record in this cluster";
@@ -140,12 +161,14 @@ public final class GroupHandover {
                         + " for " + end.getKey());
     }
 
-    /** A group with a position in this cluster has not moved unnoticed. So a topic with another id was recreated. */
-    private static boolean hasBegunHere(ClusterAdmin admin, Set<TopicIdPartition> begun, Deadline deadline) {
-        Set<String> topics = begun.stream().map(TopicIdPartition::topic).collect(Collectors.toSet());
+    private static Set<String> topicsHere(ClusterAdmin admin, Set<TopicIdPartition> partitions, Deadline deadline) {
+        Set<String> topics = partitions.stream().map(TopicIdPartition::topic).collect(Collectors.toSet());
         Map<String, TopicDescription> existing =
                 admin.topics().describe(topics, deadline).unless(Kind.MISSING, Kind.NOT_ALLOWED);
-        return begun.stream().anyMatch(partition -> exists(partition, existing));
+        return partitions.stream()
+                .filter(partition -> exists(partition, existing))
+                .map(TopicIdPartition::topic)
+                .collect(Collectors.toSet());
     }
 
     private static boolean exists(TopicIdPartition partition, Map<String, TopicDescription> existing) {

@@ -23,6 +23,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
 
 /**
@@ -97,10 +98,12 @@ public final class RenamedGroupCheck {
         }
         databaseOf.apply(topic).ifPresent(database -> {
             Set<String> groups = database.groupsWithPositions(topic);
-            if (groups.contains(group)) {
+            boolean hasFormer = groups.stream().anyMatch(this::isFormer);
+            if (groups.contains(group)
+                    && (!hasFormer || database.handedOverTopicIds(group).isEmpty())) {
                 return;
             }
-            if (!passedTransforms.contains(database) || groups.stream().anyMatch(isFormerGroup)) {
+            if (!passedTransforms.contains(database) || hasFormer) {
                 require(database);
             }
             // A former group that still has positions in other topics does not look new.
@@ -179,6 +182,7 @@ public final class RenamedGroupCheck {
         Map<String, Map<TopicIdPartition, Long>> positions = new TreeMap<>(database.positions());
         Map<TopicIdPartition, Long> own = positions.getOrDefault(group, Map.of());
         Set<String> ownTopics = appliedTopics(own, database);
+        ownTopics.removeAll(topicsToTakeBack(ownTopics, positions, database));
         Set<String> unknown = new TreeSet<>();
         Set<String> ofUnknown = new TreeSet<>();
         Map<String, Map<TopicIdPartition, Long>> former = new TreeMap<>();
@@ -186,7 +190,7 @@ public final class RenamedGroupCheck {
         positions.forEach((other, rows) -> {
             Set<String> topics = appliedTopics(rows, database);
             topics.removeAll(ownTopics);
-            if (topics.isEmpty()) {
+            if (topics.isEmpty() || other.equals(group)) {
                 return;
             }
             if (isFormerGroup.test(other)) {
@@ -211,12 +215,38 @@ public final class RenamedGroupCheck {
         found.positions()
                 .values()
                 .forEach(rows -> rows.forEach((partition, next) -> given.merge(partition, next, Math::max)));
-        given.keySet().removeIf(partition -> !getsRetries && !ofFormer.contains(partition.topic()));
+        // Without an offset, the group reads a retry topic from its beginning. It skips only the retries of its former
+        // groups there, so any other record would lie below the position, and stop it.
+        given.keySet()
+                .removeIf(partition -> !ofFormer.contains(partition.topic())
+                        && !(getsRetries && found.withOffset().contains(partition.topicPartition())));
         return new Verdict(
                 ofFormer,
                 found.obstacle().map(step -> ofFormerGroups(ofFormer, former.keySet(), step)),
                 found.positions(),
                 given);
+    }
+
+    private boolean isFormer(String other) {
+        return !other.equals(group) && isFormerGroup.test(other);
+    }
+
+    /**
+     * {@return the topics that this group has handed over in this cluster, to a group that is now a former one} Its own
+     * positions for these names belong to a deleted topic or to another cluster.
+     */
+    private Set<String> topicsToTakeBack(
+            Set<String> ownTopics,
+            Map<String, Map<TopicIdPartition, Long>> positions,
+            DatabaseTransform<?, ?> database) {
+        Set<TopicIdPartition> ofFormer = positions.entrySet().stream()
+                .filter(other -> isFormer(other.getKey()))
+                .flatMap(other -> other.getValue().keySet().stream())
+                .filter(partition -> ownTopics.contains(partition.topic()))
+                .collect(Collectors.toCollection(HashSet::new));
+        Set<Uuid> handedOver = ofFormer.isEmpty() ? Set.of() : database.handedOverTopicIds(group);
+        ofFormer.removeIf(partition -> !handedOver.contains(partition.topicId()));
+        return ofFormer.isEmpty() ? Set.of() : handover.topicsHere(ofFormer);
     }
 
     /** {@return the topics with a position that this processor applies to the same database} */
