@@ -1,13 +1,15 @@
 package io.github.kafkatxn.processor.internal.transform;
 
+import io.github.kafkatxn.internal.admin.ClusterAdmin;
+import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.topic.LibraryTopic;
 import io.github.kafkatxn.internal.topic.TopicFacts;
 import io.github.kafkatxn.internal.topic.TopicRole;
-import io.github.kafkatxn.processor.internal.cluster.AdminQueries;
 import io.github.kafkatxn.processor.internal.core.failure.NoAnswerException;
 import io.github.kafkatxn.result.PreflightProblem;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
@@ -16,13 +18,16 @@ import org.jspecify.annotations.Nullable;
  * read passes. Not thread-safe.
  */
 final class LetterTopicCheck {
-    private final AdminQueries cluster;
+    private final ClusterAdmin admin;
+    private final Supplier<Deadline> deadline;
 
     /** Null once the topic has passed, and without a dead-letter topic. */
     private @Nullable String unchecked;
 
-    LetterTopicCheck(AdminQueries cluster, @Nullable String topic) {
-        this.cluster = cluster;
+    /** @param admin the client of the loop, whose waits a wakeup ends */
+    LetterTopicCheck(ClusterAdmin admin, Supplier<Deadline> deadline, @Nullable String topic) {
+        this.admin = admin;
+        this.deadline = deadline;
         this.unchecked = topic;
     }
 
@@ -38,7 +43,7 @@ final class LetterTopicCheck {
         }
         TopicFacts facts;
         try {
-            facts = TopicFacts.fetch(cluster.admin(), List.of(name), cluster.deadline())
+            facts = TopicFacts.fetch(admin, List.of(name), deadline.get())
                     .of(name)
                     .get();
         } catch (KafkaException e) {
