@@ -10,7 +10,7 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.PartitionInfo;
 
 /**
- * Notes whether a processor or a pool uses a partition with only one replica. Thread-safe.
+ * Notes whether a processor, a loop or a pool uses a partition with only one replica. Thread-safe.
  *
  * <p>Such a partition gets no other leader, so an early abort gains nothing. It can even lose or double records,
  * because the brokers skip the markers of a partition without a leader (KAFKA-20734). So the transactions then last as
