@@ -55,16 +55,14 @@ public final class ClientReplacement {
      * @param metrics all metrics of the new client
      */
     public void watch(Collection<? extends Metric> metrics) {
-        refusals = metrics.stream()
-                .filter(metric -> REFUSALS.contains(metric.metricName().name()))
-                .toList();
+        refusals = metrics.stream().filter(ClientReplacement::countsRefusals).toList();
         created = nanos.getAsLong();
     }
 
     /** {@return whether the owner must replace the client now} True at most once for each client. Does not block. */
     public boolean beginIfDue() {
         long age = nanos.getAsLong() - created;
-        if (age < delay || !wasRefused()) {
+        if (age < delay || !wasRefused(refusals)) {
             return false;
         }
         delay = delay == 0 || age >= PROVEN ? FIRST_DELAY : Math.min(LONGEST_DELAY, 2 * delay);
@@ -73,12 +71,17 @@ public final class ClientReplacement {
         return true;
     }
 
-    private boolean wasRefused() {
-        for (Metric refusal : refusals) {
-            if (refusal.metricValue() instanceof Double count && count > 0) {
+    /** {@return whether a broker has refused a login of the client with these metrics} */
+    public static boolean wasRefused(Collection<? extends Metric> metrics) {
+        for (Metric metric : metrics) {
+            if (countsRefusals(metric) && metric.metricValue() instanceof Double count && count > 0) {
                 return true;
             }
         }
         return false;
+    }
+
+    private static boolean countsRefusals(Metric metric) {
+        return REFUSALS.contains(metric.metricName().name());
     }
 }

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
 import io.github.kafkatxn.contract.support.ProcessorFixture;
@@ -63,18 +65,16 @@ class OneReplicaTest extends ProcessorFixture {
 
     /** Each lost request costs {@code request.timeout.ms}. Two of them outlast the short call timeout. */
     @ParameterizedTest
-    @CsvSource({"1, false", "3, true"})
+    @CsvSource({"1, TXN_OFFSET_COMMIT, false", "1, PRODUCE, false", "3, TXN_OFFSET_COMMIT, true"})
     @Tag("exhaustive")
-    void onlyWithFurtherReplicasDoesAShortOutageCauseAnAbort(int replicas, boolean aborts) {
+    void onlyWithFurtherReplicasDoesAShortOutageCauseAnAbort(int replicas, ApiKey request, boolean aborts) {
         Topics topics = withCommittedStart(withReplicas(replicas, replicas));
         ProcessorEvents events = new ProcessorEvents();
-        FaultRule lost = cluster()
-                .faults()
-                .on(ApiKey.TXN_OFFSET_COMMIT)
-                .group(topics.group())
-                .times(2)
-                .dropBeforeHandling();
         feed(topics, 0, 1);
+        Fault requests = request == ApiKey.PRODUCE
+                ? cluster().faults().on(request).topic(topics.out())
+                : cluster().faults().on(request).group(topics.group());
+        FaultRule lost = requests.times(2).dropBeforeHandling();
 
         start(copying(topics).listener(events));
 
@@ -82,6 +82,35 @@ class OneReplicaTest extends ProcessorFixture {
         assertExactlyOnce(topics);
         assertThat(lost.hits()).isEqualTo(2);
         assertThat(!events.repeats().isEmpty()).as("a repeated transaction").isEqualTo(aborts);
+    }
+
+    /**
+     * The client cannot separate the two outputs, and would split them until its long delivery timeout. That also holds
+     * up an abort.
+     */
+    @Test
+    @Tag("exhaustive")
+    @WithKafka(properties = "message.max.bytes=5000")
+    void anEndlessSplitIsNoOutage(ReferenceCluster limited) {
+        limited.createTopics("in:1", "out:1");
+        String large = "x".repeat(4_925);
+        limited.produce("in", null, "a");
+
+        try (CapturedLog log = new CapturedLog();
+                Processor processor = ExactlyOnceProcessor.builder(limited.bootstrapServers(), "split")
+                        .producerProperty("linger.ms", 1_000) // Both outputs enter one record batch.
+                        .on(strings("in"), (record, outputs) -> {
+                            outputs.send(strings("out"), null, large);
+                            outputs.send(strings("out"), null, "tiny");
+                        })
+                        .build()) {
+            processor.start();
+            limited.awaitLagZero("split", "in");
+
+            assertThat(log.lines("records were not delivered within 5000 ms")).isNotEmpty();
+            assertThat(log.lines("abort was not answered within 3000 ms")).isNotEmpty();
+        }
+        assertThat(limited.records("out")).extracting("value").containsExactly(large, "tiny");
     }
 
     private Topics withReplicas(int ofInput, int ofOutput) {

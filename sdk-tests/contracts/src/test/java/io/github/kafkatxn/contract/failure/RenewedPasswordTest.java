@@ -74,10 +74,7 @@ class RenewedPasswordTest extends LoginFixture {
     void aProcessorReplacesTheRefusedClient(Member member, ApiKey request) throws IOException {
         Topics topics = member == Member.SHARE || member == Member.LEDGER ? shareTopics(1) : topics(1);
         ProcessorEvents events = new ProcessorEvents();
-        Processor processor = start(builder(member, topics)
-                .producerProperty("transaction.timeout.ms", 10_000)
-                .listener(events)
-                .on(topics.input(), topics.copy()));
+        Processor processor = start(builder(member, topics).listener(events).on(topics.input(), topics.copy()));
         // The two producers of the lane take turns, and each opens its connections in its first transaction.
         cluster.produce(topics.in(), "key", "first");
         whileRunning(processor, () -> events.processed() == 1);
@@ -247,6 +244,25 @@ class RenewedPasswordTest extends LoginFixture {
         }
         eventually("the records")
                 .untilAsserted(() -> assertThat(values(topic)).containsExactly("before", "a", "b", "c"));
+    }
+
+    /** With one replica, the delivery timeout is longer than the timeout of this call. */
+    @Test
+    @Tag("exhaustive")
+    void aPoolDoesNotWaitForABrokerThatRefusesItsLogin() throws IOException {
+        String topic = topic("out", 1);
+        try (TransactionPool<String, String> pool =
+                TransactionPool.start(producerSettings(), 1, StringSerializer::new, StringSerializer::new)) {
+            assertThat(send(pool, topic, "first")).isInstanceOf(BatchResult.Committed.class);
+            assertThat(send(pool, topic, "second")).isInstanceOf(BatchResult.Committed.class);
+
+            write("new");
+            refuseOldLogin();
+            cluster.faults().on(ApiKey.PRODUCE).fromClients().once().closeBeforeHandling();
+
+            assertThat(pool.run(Duration.ofSeconds(25), batch -> batch.send(new ProducerRecord<>(topic, "during"))))
+                    .isInstanceOf(BatchResult.Committed.class);
+        }
     }
 
     @Test

@@ -120,7 +120,6 @@ class OutputTopicsTest {
         ProcessorEvents events = new ProcessorEvents();
         try (Admin admin = admin(kafka);
                 var processor = builder(kafka)
-                        .producerProperty("transaction.timeout.ms", 10_000)
                         .listener(events)
                         .deadLetterTopic("dead")
                         .producerProperty("compression.type", "lz4")

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
@@ -18,6 +20,7 @@ import java.util.List;
 import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -62,6 +65,54 @@ class PoolReplicasTest extends ProducerFixture {
                 "out");
 
         assertThat(limited.records("out")).extracting(TopicRecord::value).containsExactly("a", "b");
+    }
+
+    /** The large record fits alone, but not beside the tiny one, so the client splits them without end. */
+    @Test
+    @Tag("exhaustive")
+    @WithKafka(properties = "message.max.bytes=5000")
+    void anEndlessSplitDoesNotUseUpTheTimeOfTheCaller(ReferenceCluster limited) {
+        limited.createTopics("out:1");
+        List<String> values = List.of("x".repeat(4_925), "tiny");
+        ProducerSettings settings = ProducerSettings.builder()
+                .bootstrapServers(limited.bootstrapServers())
+                .transactionalId("pool")
+                .build();
+
+        try (TransactionPool<String, String> pool =
+                TransactionPool.start(settings, 1, StringSerializer::new, StringSerializer::new)) {
+            assertThat(send(pool, "out", List.of("first"))).isInstanceOf(BatchResult.Committed.class);
+
+            assertThat(send(pool, "out", values)).isInstanceOf(BatchResult.Committed.class);
+        }
+        assertThat(limited.records("out"))
+                .extracting(TopicRecord::value)
+                .containsExactly("first", values.get(0), "tiny");
+    }
+
+    /** Each lost request costs {@code request.timeout.ms}. Three of them outlast the usual delivery timeout. */
+    @Test
+    @Tag("exhaustive")
+    void aBatchWaitsForItsBrokerWithoutAnAbort() {
+        String out = probe().createTopic(unique("out"), 1, 1);
+        try (TransactionPool<String, String> pool =
+                TransactionPool.start(settings().build(), 1, StringSerializer::new, StringSerializer::new)) {
+            assertThat(send(pool, out, List.of("a"))).isInstanceOf(BatchResult.Committed.class);
+            assertThat(send(pool, out, List.of("b"))).isInstanceOf(BatchResult.Committed.class);
+            FaultRule inits =
+                    cluster().faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().observe();
+            cluster().faults().on(ApiKey.PRODUCE).topic(out).times(3).dropBeforeHandling();
+
+            assertThat(send(pool, out, List.of("c"))).isInstanceOf(BatchResult.Committed.class);
+            assertThat(inits.hits()).isZero();
+        }
+    }
+
+    /** The timeout lies between the usual delivery timeout and the long one. */
+    private static BatchResult send(TransactionPool<String, String> pool, String topic, List<String> values) {
+        return pool.run(
+                Duration.ofSeconds(25),
+                batch -> values.forEach(value -> batch.send(new ProducerRecord<>(topic, value))));
     }
 
     private static void commitTwoBatches(ProducerSettings.Builder settings, String topic) {
