@@ -152,7 +152,7 @@ public final class ProducerInternals {
     }
 
     /** {@return a field of a class of the producer, made accessible} */
-    public static Field field(Class<?> owner, String name) throws NoSuchFieldException {
+    static Field field(Class<?> owner, String name) throws NoSuchFieldException {
         return accessible(owner.getDeclaredField(name));
     }
 

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProducerFixture;
+import io.github.kafkatxn.internal.client.Linger;
 import io.github.kafkatxn.internal.client.ProducerClientListener;
-import io.github.kafkatxn.internal.engine.Linger;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener;
 import java.time.Duration;

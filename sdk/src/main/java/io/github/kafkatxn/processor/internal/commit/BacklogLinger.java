@@ -1,7 +1,7 @@
 package io.github.kafkatxn.processor.internal.commit;
 
+import io.github.kafkatxn.internal.client.Linger;
 import io.github.kafkatxn.internal.client.ProducerClientListener;
-import io.github.kafkatxn.internal.engine.Linger;
 import io.github.kafkatxn.processor.internal.settings.ProducerSetup;
 import io.github.kafkatxn.producer.TransactionListener;
 import java.util.function.IntConsumer;

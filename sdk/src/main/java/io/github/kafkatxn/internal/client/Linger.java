@@ -1,4 +1,4 @@
-package io.github.kafkatxn.internal.engine;
+package io.github.kafkatxn.internal.client;
 
 import static io.github.kafkatxn.internal.client.ProducerInternals.field;
 
