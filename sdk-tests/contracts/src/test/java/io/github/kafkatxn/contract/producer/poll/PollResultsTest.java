@@ -3,12 +3,16 @@ package io.github.kafkatxn.contract.producer.poll;
 import static io.github.kafkatxn.contract.producer.poll.Payer.ORDERS;
 import static io.github.kafkatxn.contract.producer.poll.Payer.pay;
 import static io.github.kafkatxn.contract.support.Calls.error;
+import static io.github.kafkatxn.contract.support.Calls.retry;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.producer.poll.Payer.Mishap;
 import io.github.kafkatxn.contract.support.PassiveInterceptor;
 import io.github.kafkatxn.internal.time.Deadline;
+import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnResult;
 import java.time.Duration;
@@ -20,6 +24,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.SerializationException;
+import org.apache.kafka.common.serialization.Serializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -86,6 +92,29 @@ class PollResultsTest extends PollFixture {
         }
 
         assertThat(payer.producer.beginTransaction().isSuccess()).isEqualTo(reads);
+    }
+
+    /** Otherwise the recipe for a bad record would follow the action, and stop. */
+    @Test
+    void aRecordThatItsSerializerRefusesIsNamedWhileAnEarlierOneHangs() {
+        Serializer<String> refusing = (topic, value) -> {
+            if (value.isEmpty()) {
+                throw new SerializationException("no payment");
+            }
+            return new byte[1];
+        };
+        payer.settings.callTimeout(Duration.ofSeconds(2));
+        payer.producer = TransactionalProducer.create(payer.settings.build(), StringSerializer::new, () -> refusing);
+        retry(payer.producer::init).orElseThrow();
+        FaultRule held = kafka.faults().on(ApiKey.PRODUCE).everyTime().hold();
+        try (var transaction = payer.begin()) {
+            transaction.send(new ProducerRecord<>("payments", "good"));
+            transaction.send(new ProducerRecord<>("payments", ""));
+
+            assertThat(error(transaction.commit()).recordLevel()).isTrue();
+            assertThat(transaction.refusedRecord()).hasValue(1);
+            held.remove();
+        }
     }
 
     @Test
