@@ -34,7 +34,7 @@ class NoticesTest {
             entry("libsnappyjava", "Snappy"),
             entry("snappyjava", "Snappy"),
             entry("io/github/resilience4j/", "resilience4j"),
-            entry("commons/io/", "Commons IO"),
+            entry("commons/io/", "commons-io"),
             entry("jspecify/", "jspecify"),
             entry("picocli/", "picocli"),
             entry("slf4j/", "slf4j"));

@@ -182,7 +182,12 @@ class LoopFaultsTest extends LoopFixture {
 
         assertThat(outputs()).isEqualTo(values(0, 9));
         long commit = cluster.requests().on(ApiKey.END_TXN).await().number();
-        long read = cluster.requests().on(ApiKey.OFFSET_FETCH).await().number();
+        // With transaction version 1, an OffsetFetch also compares the topic ids before the commit.
+        long read = cluster.requests().on(ApiKey.OFFSET_FETCH).list().stream()
+                .mapToLong(request -> request.number())
+                .filter(number -> number > commit)
+                .min()
+                .orElseThrow();
         assertThat(cluster.requests().on(ApiKey.TXN_OFFSET_COMMIT).list())
                 .as("a write proves the coordinator before the read")
                 .anyMatch(write -> commit < write.number() && write.number() < read);

@@ -55,9 +55,9 @@ abstract class IntendedDifferencesContract extends PromiseFixture {
         assertCopied(topics);
     }
 
-    /** The code of a loop runs inside the transaction. */
+    /** The code of a loop runs inside the transaction. {@code OneReplicaTest} has the timeouts of a processor. */
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(mode = EXCLUDE, names = "PROCESSOR")
     void aLoopKeepsTheTransactionTimeoutOfAProducer(ApplicationKind kind) {
         Topics topics = topics(2);
         String id = Setup.transactionalId(topics.group(), "a");
@@ -71,7 +71,7 @@ abstract class IntendedDifferencesContract extends PromiseFixture {
                 .transactionTimeout();
         assertThat(get(probe().admin().describeTransactions(List.of(id)).description(id))
                         .transactionTimeoutMs())
-                .isEqualTo(kind == ApplicationKind.PROCESSOR ? 10_000 : ofProducer.toMillis());
+                .isEqualTo(ofProducer.toMillis());
         assertCopied(topics);
     }
 
