@@ -9,8 +9,11 @@ import java.util.concurrent.TimeUnit;
  * and no clock; each time is in nanoseconds.
  */
 final class CoordinatorPause {
-    /** Includes the round trip, during which the coordinator also works. So distant brokers get no pause. */
-    private static final long LONGEST = TimeUnit.MILLISECONDS.toNanos(12);
+    /**
+     * A longer pause would cost more than a hold. It includes the round trip, during which the coordinator also works.
+     * So brokers in other zones get the 15 ms that they need, and those in other regions get no pause.
+     */
+    private static final long LONGEST = TimeUnit.MILLISECONDS.toNanos(20);
 
     // In durations of EndTxn. Three replicas need about 6, and a single broker needs fewer.
     private static final double FEWEST_ENDS = 2;

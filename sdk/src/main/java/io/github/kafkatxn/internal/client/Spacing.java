@@ -65,6 +65,14 @@ final class Spacing {
     private long endedAt;
     private int wakeUpsLeft;
 
+    /**
+     * The request that follows the pause is unanswered. If its leader holds it, the coordinator may fall asleep before
+     * it has finished. The leader's next attempt would then only wake it, and be held again.
+     */
+    private boolean wakesDuringHold;
+
+    private long middleOfHold;
+
     // Of the open transaction.
     private int admitted;
     private int unanswered;
@@ -125,6 +133,10 @@ final class Spacing {
         if (turn != null && turn.stage == Stage.ADMITTED) {
             turn.stage = Stage.SENT;
             turn.sentAt = now;
+            if (turn.followsPause && waits() && pause.length() > 0) {
+                wakesDuringHold = true;
+                middleOfHold = now + HOLD / 2;
+            }
             turn.isEvidence = (turn.isEvidence || waits()) && bytes <= SMALL_BYTES;
         }
     }
@@ -137,6 +149,7 @@ final class Spacing {
         }
         turn.stage = Stage.ANSWERED;
         unanswered--;
+        wakesDuringHold &= !turn.followsPause;
         if (!turn.isEvidence) {
             return;
         }
@@ -161,6 +174,7 @@ final class Spacing {
         pause.endTook(took);
         periods.transactionEnded(delay, held, price);
         turns.clear();
+        wakesDuringHold = false;
         hasEnded = true;
         endedAt = now;
         admitted = 0;
@@ -175,7 +189,7 @@ final class Spacing {
     /** {@return how long until the next wake-up of the coordinator; {@code Long.MAX_VALUE} if none follows} */
     long untilWakeUp(long now) {
         if (wakeUpsLeft == 0) {
-            return Long.MAX_VALUE;
+            return wakesDuringHold ? Math.max(0, middleOfHold - now) : Long.MAX_VALUE;
         }
         int number = WAKE_UPS - wakeUpsLeft + 1;
         return Math.max(0, endedAt + pause.length() * number / (WAKE_UPS + 1) - now);
@@ -183,6 +197,7 @@ final class Spacing {
 
     /** The wake-up that was due has been sent or omitted. */
     void wokeUp() {
-        wakeUpsLeft--;
+        wakeUpsLeft = Math.max(0, wakeUpsLeft - 1);
+        wakesDuringHold = false;
     }
 }

@@ -8,8 +8,8 @@ import java.time.Duration;
  * the same time, and the coordinator makes one of them retry. This class has no thread and no clock.
  */
 public final class BrokerDistance {
-    /** EndTxn needs one round trip to the coordinator, and one to its followers. */
-    private static final long SLOW_COMMIT = Duration.ofMillis(8).toNanos();
+    /** EndTxn needs two round trips. That is below 1 ms on one machine, and about 5 ms between zones. */
+    private static final long SLOW_COMMIT = Duration.ofMillis(4).toNanos();
 
     /** A single stall of the JVM or of a broker does not make them distant. */
     private static final int SLOW_COMMITS = 3;

@@ -235,6 +235,15 @@ class SpacingTest {
     }
 
     @Test
+    void thePauseOutlastsACoordinatorInAnotherZone() {
+        end = 5 * MS;
+        response = 10 * MS;
+        completion = 13 * MS;
+
+        assertThat(mean(run(300, 1))).isLessThan(31.0 * MS);
+    }
+
+    @Test
     void thePauseFollowsTheCoordinator() {
         completion = 3 * MS;
         run(300, 1);
@@ -259,6 +268,24 @@ class SpacingTest {
             spacing.wokeUp();
         }
         assertThat(spacing.untilWakeUp(now)).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void theCoordinatorIsWokenOnceIfTheFirstRequestStaysUnanswered(boolean answered) {
+        run(10, 3);
+        now += NEVER;
+        assertThat(spacing.untilTurn("0", now)).isZero();
+
+        spacing.sent("0", bytes, now);
+
+        assertThat(spacing.untilWakeUp(now)).isEqualTo(Spacing.HOLD / 2);
+        if (answered) {
+            spacing.answered("0", now + response);
+        } else {
+            spacing.wokeUp();
+        }
+        assertThat(spacing.untilWakeUp(now + Spacing.HOLD)).isEqualTo(Long.MAX_VALUE);
     }
 
     private static double mean(List<Long> times) {
