@@ -33,7 +33,7 @@ final class Bench {
             -Dbench.jvm=OPTIONS  makes Maven pass options to the JVM of the benchmark, such as -XX:StartFlightRecording
                                  or these two:
             -Dbench.records=N    the size of a backlog, default 3000000
-            -Dbench.warmUp=N     the seconds of the first warm-up of transaction, delay and backlog, default 75;
+            -Dbench.warmUp=N     the seconds of the warm-up of each cluster in transaction, delay and backlog, default 75;
                                  at least one round
             """;
 

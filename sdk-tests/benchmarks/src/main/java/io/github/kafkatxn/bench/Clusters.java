@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** Keeps a cluster running from one comparison to the next, so that it warms up only once. One runs at a time. */
 final class Clusters implements AutoCloseable {
     /** The JIT compilers of the clients and of the brokers are busy this long. */
-    private static final Duration FIRST_WARM_UP = Duration.ofSeconds(Integer.getInteger("bench.warmUp", 75));
+    private static final Duration WARM_UP = Duration.ofSeconds(Integer.getInteger("bench.warmUp", 75));
 
     enum Kind {
         /** Its relay adds a round trip of 20 ms for the clients that use it. */
@@ -52,13 +52,11 @@ final class Clusters implements AutoCloseable {
                 .brokerProperty("socket.receive.buffer.bytes", "-1");
     }
 
-    /** {@return how long the next comparison must warm up the running cluster} The clients need that only once. */
+    /** {@return how long the next comparison must warm up the running cluster} */
     Duration warmUp() {
-        Duration time =
-                warm == null ? FIRST_WARM_UP : FIRST_WARM_UP.multipliedBy(3).dividedBy(5);
         boolean isWarm = warm == running;
         warm = running;
-        return isWarm ? Duration.ZERO : time;
+        return isWarm ? Duration.ZERO : WARM_UP;
     }
 
     @Override

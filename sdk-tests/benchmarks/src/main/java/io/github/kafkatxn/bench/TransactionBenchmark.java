@@ -22,16 +22,19 @@ import java.util.stream.Stream;
  * two values, and compares with the quicker one.
  */
 final class TransactionBenchmark {
-    /** The parts of one cluster follow each other. */
+    /**
+     * The parts of one cluster follow each other. A backlog can use the first cluster before, and the delays the last
+     * one.
+     */
     private static final List<Part> ALL = List.of(
+            new Part("near", Kind.ONE_BROKER, 8, Variant.USUAL),
+            new Part("distant", Kind.ONE_BROKER, 8, Variant.RELAYED),
+            new Part("zones", Kind.ZONES, 8, Variant.RELAYED),
+            new Part("zones-one-record", Kind.ZONES, 1, Variant.RELAYED),
             new Part("replicas", Kind.THREE_BROKERS, 8, Variant.USUAL),
             new Part("replicas-one-record", Kind.THREE_BROKERS, 1, Variant.USUAL),
             new Part("replicas-one-leader", Kind.THREE_BROKERS, 8, Variant.ONE_LEADER),
-            new Part("replicas-pause", Kind.THREE_BROKERS, 8, Variant.PAUSE),
-            new Part("zones", Kind.ZONES, 8, Variant.RELAYED),
-            new Part("zones-one-record", Kind.ZONES, 1, Variant.RELAYED),
-            new Part("near", Kind.ONE_BROKER, 8, Variant.USUAL),
-            new Part("distant", Kind.ONE_BROKER, 8, Variant.RELAYED));
+            new Part("replicas-pause", Kind.THREE_BROKERS, 8, Variant.PAUSE));
 
     static final List<String> PARTS = ALL.stream().map(Part::name).toList();
 

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.internal.client;
 
+import io.github.kafkatxn.internal.time.BrokerDistance;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
@@ -9,11 +10,14 @@ import java.util.concurrent.TimeUnit;
  * and no clock; each time is in nanoseconds.
  */
 final class CoordinatorPause {
+    /** Includes the round trip, during which the coordinator also works. */
+    private static final long LONGEST = TimeUnit.MILLISECONDS.toNanos(12);
+
     /**
-     * A longer pause would cost more than a hold. It includes the round trip, during which the coordinator also works.
-     * So brokers in other zones get the 15 ms that they need, and those in other regions get no pause.
+     * A coordinator in another zone needs about 15 ms, and one in another region has finished before its response
+     * arrives. Near brokers under load keep the shorter limit, because a pool there needs each producer soon.
      */
-    private static final long LONGEST = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long LONGEST_IF_DISTANT = TimeUnit.MILLISECONDS.toNanos(20);
 
     // In durations of EndTxn. Three replicas need about 6, and a single broker needs fewer.
     private static final double FEWEST_ENDS = 2;
@@ -28,6 +32,7 @@ final class CoordinatorPause {
     private final long[] endDurations = new long[9];
     private long ends;
     private long usualEnd;
+    private long longest = LONGEST;
     private double endsInAPause = FIRST_ENDS;
     private long holdsInARow;
     private boolean needsWakeUps;
@@ -37,6 +42,7 @@ final class CoordinatorPause {
         long[] sorted = Arrays.copyOf(endDurations, (int) Math.min(ends, endDurations.length));
         Arrays.sort(sorted);
         usualEnd = sorted[(sorted.length - 1) / 2];
+        longest = BrokerDistance.isSlow(sorted[0]) ? LONGEST_IF_DISTANT : LONGEST;
     }
 
     /** {@return the median duration of the last EndTxn requests} */
@@ -45,7 +51,7 @@ final class CoordinatorPause {
     }
 
     long length() {
-        return Math.max(0, Math.min((long) (endsInAPause * usualEnd), LONGEST - usualEnd));
+        return Math.max(0, Math.min((long) (endsInAPause * usualEnd), longest - usualEnd));
     }
 
     /** The first request of a transaction was held, although it left after the pause. */

@@ -14,11 +14,19 @@ public final class BrokerDistance {
     /** A single stall of the JVM or of a broker does not make them distant. */
     private static final int SLOW_COMMITS = 3;
 
-    private int slowInARow;
+    /** A quick commit proves that the brokers were near, so the next slow ones probably come from load. */
+    private static final int SLOW_COMMITS_AFTER_A_QUICK_ONE = 8;
+
+    private int missingSlowCommits = SLOW_COMMITS;
+
+    /** {@return whether near brokers without load answer a commit sooner} */
+    public static boolean isSlow(long commitNanos) {
+        return commitNanos > SLOW_COMMIT;
+    }
 
     /** The coordinator has needed this long to answer a commit. */
     public void commitTook(long nanos) {
-        slowInARow = nanos > SLOW_COMMIT ? Math.min(SLOW_COMMITS, slowInARow + 1) : 0;
+        missingSlowCommits = isSlow(nanos) ? Math.max(0, missingSlowCommits - 1) : SLOW_COMMITS_AFTER_A_QUICK_ONE;
     }
 
     /**
@@ -26,10 +34,10 @@ public final class BrokerDistance {
      * So in an outage, only the first transaction does that.
      */
     public void transactionFailed() {
-        slowInARow = 0;
+        missingSlowCommits = Math.max(missingSlowCommits, SLOW_COMMITS);
     }
 
     public boolean isDistant() {
-        return slowInARow == SLOW_COMMITS;
+        return missingSlowCommits == 0;
     }
 }

@@ -17,16 +17,18 @@ class BrokerDistanceTest {
 
     @Test
     void nearBrokersThatStallNowAndThenStayNear() {
-        assertThat(isDistantAfter(500, 500, 1, 500, 500)).isFalse();
+        assertThat(isDistantAfter(500, 500, 1, 9, 9, 9, 9, 9, 9, 9)).isFalse();
+        assertThat(isDistantAfter(9)).isTrue();
     }
 
     @Test
     void aQuickCommitOrAFailureEndsIt() {
-        assertThat(isDistantAfter(20, 20, 20, 1)).isFalse();
-
         assertThat(isDistantAfter(20, 20, 20)).isTrue();
         distance.transactionFailed();
         assertThat(isDistantAfter(20, 20)).isFalse();
+
+        assertThat(isDistantAfter(20)).isTrue();
+        assertThat(isDistantAfter(1)).isFalse();
     }
 
     private boolean isDistantAfter(int... commitMillis) {
