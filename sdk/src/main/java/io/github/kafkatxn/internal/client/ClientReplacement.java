@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import org.apache.kafka.common.Metric;
 import org.slf4j.Logger;
@@ -31,7 +32,7 @@ public final class ClientReplacement {
 
     private final String name;
     private final LongSupplier nanos;
-    private List<? extends Metric> refusals = List.of();
+    private DoubleSupplier refusals = () -> 0;
     private long created;
     private long delay;
 
@@ -55,33 +56,33 @@ public final class ClientReplacement {
      * @param metrics all metrics of the new client
      */
     public void watch(Collection<? extends Metric> metrics) {
-        refusals = metrics.stream().filter(ClientReplacement::countsRefusals).toList();
+        refusals = refusalCounter(metrics);
         created = nanos.getAsLong();
     }
 
     /** {@return whether the owner must replace the client now} True at most once for each client. Does not block. */
     public boolean beginIfDue() {
         long age = nanos.getAsLong() - created;
-        if (age < delay || !wasRefused(refusals)) {
+        if (age < delay || refusals.getAsDouble() == 0) {
             return false;
         }
         delay = delay == 0 || age >= PROVEN ? FIRST_DELAY : Math.min(LONGEST_DELAY, 2 * delay);
-        refusals = List.of();
+        refusals = () -> 0;
         LOG.warn("A broker has refused a login of {}. Creating a new client, which reads its credentials again", name);
         return true;
     }
 
-    /** {@return whether a broker has refused a login of the client with these metrics} */
-    public static boolean wasRefused(Collection<? extends Metric> metrics) {
-        for (Metric metric : metrics) {
-            if (countsRefusals(metric) && metric.metricValue() instanceof Double count && count > 0) {
-                return true;
+    /** {@return the count of the logins that brokers have refused to the client with these metrics} */
+    public static DoubleSupplier refusalCounter(Collection<? extends Metric> metrics) {
+        List<? extends Metric> counters = metrics.stream()
+                .filter(metric -> REFUSALS.contains(metric.metricName().name()))
+                .toList();
+        return () -> {
+            double sum = 0;
+            for (Metric counter : counters) {
+                sum += counter.metricValue() instanceof Double count ? count : 0;
             }
-        }
-        return false;
-    }
-
-    private static boolean countsRefusals(Metric metric) {
-        return REFUSALS.contains(metric.metricName().name());
+            return sum;
+        };
     }
 }

@@ -35,7 +35,7 @@ abstract class LoginFixture extends ShareFixture {
 
     @AutoClose
     final ReferenceCluster cluster = ReferenceCluster.start(ClusterSettings.builder()
-            .nodes(1)
+            .nodes(nodes())
             .shareVersion(3)
             .nodeProperty("auto.create.topics.enable", false)
             .nodeProperty("group.consumer.session.timeout.ms", SESSION_MILLIS)
@@ -48,6 +48,10 @@ abstract class LoginFixture extends ShareFixture {
 
     Path file;
     Map<String, Object> client;
+
+    int nodes() {
+        return 1;
+    }
 
     @BeforeEach
     void writeOldLogin(@TempDir Path folder) throws IOException {

@@ -1,6 +1,5 @@
 package io.github.kafkatxn.producer.internal.core;
 
-import io.github.kafkatxn.internal.client.ClientReplacement;
 import io.github.kafkatxn.internal.time.Deadline;
 
 /**
@@ -31,7 +30,6 @@ public final class FutileWait {
         }
         double earlier = lastSplits;
         lastSplits = core.splitBatches.getAsDouble();
-        return lastSplits > earlier
-                || ClientReplacement.wasRefused(core.client.metrics().values());
+        return lastSplits > earlier || core.refusedLogins.getAsDouble() > 0;
     }
 }
