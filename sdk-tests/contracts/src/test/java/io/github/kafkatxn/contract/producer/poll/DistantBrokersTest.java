@@ -75,6 +75,23 @@ class DistantBrokersTest extends PollFixture {
         payer.assertPays("a", "b", "c", "d");
     }
 
+    /** Without their marker, the offsets of "c2" are still pending, and end with the abort of the next ones. */
+    @Test
+    void anAbortAfterASkippedMarkerRepeatsNoCommittedOrder() {
+        kafka.faults().on(ApiKey.END_TXN).once().delayAnswer(Duration.ofMillis(20));
+        FaultRule skipped = kafka.faults()
+                .on(ApiKey.WRITE_TXN_MARKERS)
+                .topic("__consumer_offsets")
+                .answerWith(Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT);
+        payer.order("c2");
+        payer.repeatUntil(payer::step, () -> skipped.hits() > 0);
+        kafka.faults().on(ApiKey.PRODUCE).topic("payments").answerWith(Errors.TRANSACTION_ABORTABLE);
+
+        payer.orderAndPay("d");
+
+        payer.assertPays("a", "b", "c", "c2", "d");
+    }
+
     @Test
     void aRefusedRecordIsNamedAlthoughItsOffsetsAreAccepted() {
         kafka.faults().on(ApiKey.PRODUCE).topic("payments").answerWith(Errors.MESSAGE_TOO_LARGE);
