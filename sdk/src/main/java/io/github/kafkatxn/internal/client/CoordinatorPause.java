@@ -14,10 +14,12 @@ final class CoordinatorPause {
     private static final long LONGEST = TimeUnit.MILLISECONDS.toNanos(12);
 
     /**
-     * A coordinator in another zone needs about 15 ms, and one in another region has finished before its response
-     * arrives. Near brokers under load keep the shorter limit, because a pool there needs each producer soon.
+     * Brokers in several zones need this much more. Only holds show that, because EndTxn is just as slow if only the
+     * client is distant. Near brokers under load get no extension, because a pool there needs each producer soon.
      */
-    private static final long LONGEST_IF_DISTANT = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long LONGEST_EXTENSION = TimeUnit.MILLISECONDS.toNanos(8);
+
+    private static final long EXTENSION_FOR_A_HOLD = TimeUnit.MILLISECONDS.toNanos(2);
 
     // In durations of EndTxn. Three replicas need about 6, and a single broker needs fewer.
     private static final double FEWEST_ENDS = 2;
@@ -32,7 +34,8 @@ final class CoordinatorPause {
     private final long[] endDurations = new long[9];
     private long ends;
     private long usualEnd;
-    private long longest = LONGEST;
+    private boolean isDistant;
+    private long extension;
     private double endsInAPause = FIRST_ENDS;
     private long holdsInARow;
     private boolean needsWakeUps;
@@ -42,7 +45,7 @@ final class CoordinatorPause {
         long[] sorted = Arrays.copyOf(endDurations, (int) Math.min(ends, endDurations.length));
         Arrays.sort(sorted);
         usualEnd = sorted[(sorted.length - 1) / 2];
-        longest = BrokerDistance.isSlow(sorted[0]) ? LONGEST_IF_DISTANT : LONGEST;
+        isDistant = BrokerDistance.isSlow(sorted[0]);
     }
 
     /** {@return the median duration of the last EndTxn requests} */
@@ -51,6 +54,7 @@ final class CoordinatorPause {
     }
 
     long length() {
+        long longest = isDistant ? LONGEST + extension : LONGEST;
         return Math.max(0, Math.min((long) (endsInAPause * usualEnd), longest - usualEnd));
     }
 
@@ -58,12 +62,14 @@ final class CoordinatorPause {
     void wasTooShort() {
         holdsInARow++;
         endsInAPause = Math.min(MOST_ENDS, endsInAPause + holdsInARow);
+        extension = holdsInARow > 1 ? LONGEST_EXTENSION : Math.min(LONGEST_EXTENSION, extension + EXTENSION_FOR_A_HOLD);
         needsWakeUps |= holdsInARow >= HOLDS_OF_A_SLEEPER;
     }
 
     /** The first request of a transaction has waited for the end of the pause, and was not held. */
     void wasLongEnough() {
         endsInAPause = Math.max(FEWEST_ENDS, endsInAPause - 1.0 / PAUSES_FOR_A_HOLD);
+        extension = Math.max(0, extension - EXTENSION_FOR_A_HOLD / PAUSES_FOR_A_HOLD);
         holdsInARow = 0;
     }
 

@@ -243,6 +243,16 @@ class SpacingTest {
         assertThat(mean(run(300, 1))).isLessThan(31.0 * MS);
     }
 
+    @ParameterizedTest(name = "a round trip of {0} ms, and {1} leaders")
+    @CsvSource({"4, 2, 25", "8, 2, 31", "6, 3, 37", "10, 3, 41"})
+    void thePauseStaysShortIfOnlyTheClientIsDistant(long roundTrip, int leaders, double meanMillis) {
+        end = (roundTrip + 1) * MS;
+        response = (roundTrip + 2) * MS;
+        completion = Math.max(0, 4 - roundTrip) * MS;
+
+        assertThat(mean(run(2_000, leaders))).isLessThan(meanMillis * MS);
+    }
+
     @Test
     void thePauseFollowsTheCoordinator() {
         completion = 3 * MS;
