@@ -75,7 +75,6 @@ public final class Pace {
     boolean failed(TransactionContents transaction, Symptom symptom, long now) {
         maxRecords = SMALL_TRANSACTION;
         quickCommits = 0;
-        distance.transactionFailed();
         boolean needsTime = symptom == Symptom.SLOW;
         if (symptom == Symptom.SLOW_AFTER_SPLIT) {
             needsTime = transaction.sendsInParts;
@@ -87,6 +86,11 @@ public final class Pace {
             timeFactor = Math.max(timeFactor, 2 * transaction.timeFactor);
         }
         return timeFactor > transaction.timeFactor;
+    }
+
+    /** Follows each failure, also one that leaves the size and the timeouts of the next transactions as they are. */
+    void notCommitted() {
+        distance.transactionFailed();
     }
 
     void roundTrip(long nanos) {

@@ -179,6 +179,18 @@ class CommitTimingTest extends CoreFixture {
     }
 
     @Test
+    void afterEachFailureTheOffsetsWaitForTheOutputs() {
+        IntStream.of(20, 20, 20).forEach(trip -> core.producers().roundTrip(millis(trip)));
+        add(1);
+        TransactionContents failed = fill();
+        assertThat(failed.sendsOffsetsEarly).isTrue();
+
+        core.producers().notCommitted(failed.producer, now);
+
+        assertThat(fill().sendsOffsetsEarly).isFalse();
+    }
+
+    @Test
     void withoutAQuotaTheFirstTransactionTakesAWholeBacklogInSteps() {
         addKilobytes(5_000);
 
