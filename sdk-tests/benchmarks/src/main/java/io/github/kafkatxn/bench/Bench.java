@@ -63,6 +63,7 @@ final class Bench {
         }
         try (Clusters clusters = new Clusters()) {
             for (String benchmark : benchmarks) {
+                clusters.nextBenchmark();
                 switch (benchmark) {
                     case "transaction" ->
                         new TransactionBenchmark(rounds * 3, clusters)

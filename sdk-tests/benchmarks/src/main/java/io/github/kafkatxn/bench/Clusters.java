@@ -5,7 +5,7 @@ import io.github.kafkatxn.apache.ApacheKafkaSettings;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps a cluster running from one comparison to the next, so that it warms up only once. One runs at a time. */
+/** Keeps a cluster running from one comparison to the next, so that it warms up sooner. One runs at a time. */
 final class Clusters implements AutoCloseable {
     /** The JIT compilers of the clients and of the brokers are busy this long. */
     private static final Duration WARM_UP = Duration.ofSeconds(Integer.getInteger("bench.warmUp", 75));
@@ -50,6 +50,11 @@ final class Clusters implements AutoCloseable {
                 .longBrokerSessionTimeout()
                 .brokerProperty("socket.send.buffer.bytes", "-1")
                 .brokerProperty("socket.receive.buffer.bytes", "-1");
+    }
+
+    /** Another benchmark runs other code, so the running cluster needs a new warm-up. */
+    void nextBenchmark() {
+        warm = null;
     }
 
     /** {@return how long the next comparison must warm up the running cluster} */
