@@ -233,7 +233,8 @@ public final class ApacheKafkaSettings {
 
         /**
          * As {@link #relayed()}, but the brokers also reach each other through the relay, as between the zones of a
-         * region. Each connection of the relay has this round trip, from 1 ms to 1 s.
+         * region. Each connection of the relay has this round trip, from 1 ms to 1 s. Clients have it only with
+         * {@link ApacheKafka#relayedConfig()}.
          */
         public Builder zones(Duration roundTrip) {
             zoneRoundTrip = SettingChecks.range("zones", roundTrip, Duration.ofMillis(1), Duration.ofSeconds(1));
@@ -272,7 +273,8 @@ public final class ApacheKafkaSettings {
          */
         public ApacheKafkaSettings build() {
             if (relayed && authorization) {
-                throw new IllegalStateException("relayed() and authorization() cannot be used together");
+                throw new IllegalStateException(
+                        "relayed() or zones() cannot be used together with authorization() or user()");
             }
             return new ApacheKafkaSettings(this);
         }

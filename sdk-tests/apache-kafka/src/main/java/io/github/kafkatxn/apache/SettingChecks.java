@@ -1,5 +1,6 @@
 package io.github.kafkatxn.apache;
 
+import java.util.Objects;
 import java.util.regex.Pattern;
 
 /** Checks settings. The exception contains the setting, the refused value and the allowed values. */
@@ -8,7 +9,7 @@ final class SettingChecks {
 
     /** Returns the value if it is between the bounds, both included. */
     static <T extends Comparable<T>> T range(String setting, T value, T min, T max) {
-        if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
+        if (Objects.requireNonNull(value, setting).compareTo(min) < 0 || value.compareTo(max) > 0) {
             throw new IllegalArgumentException(setting + " " + value + ": it must be from " + min + " to " + max);
         }
         return value;

@@ -116,7 +116,7 @@ class ApacheKafkaTest {
         void relayWithAuthorizationIsRefused() {
             assertThatThrownBy(() ->
                             ApacheKafka.builder().relayed().authorization().build())
-                    .hasMessage("relayed() and authorization() cannot be used together");
+                    .hasMessage("relayed() or zones() cannot be used together with authorization() or user()");
         }
 
         private Admin admin(String clientId) {
