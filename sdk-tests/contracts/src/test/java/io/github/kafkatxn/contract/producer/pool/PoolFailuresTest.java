@@ -322,6 +322,48 @@ class PoolFailuresTest extends ProducerFixture {
         eventually("the end of both calls").until(() -> closing.stream().noneMatch(Thread::isAlive));
     }
 
+    /** Blocks the creation of a client. */
+    public static final class SlowStart implements ProducerInterceptor<byte[], byte[]> {
+        static final CompletableFuture<Boolean> STARTING = new CompletableFuture<>();
+        static final CompletableFuture<Boolean> MAY_START = new CompletableFuture<>();
+        static final CompletableFuture<Boolean> CLOSED = new CompletableFuture<>();
+
+        @Override
+        public ProducerRecord<byte[], byte[]> onSend(ProducerRecord<byte[], byte[]> record) {
+            return record;
+        }
+
+        @Override
+        public void configure(Map<String, ?> configs) {
+            STARTING.complete(true);
+            MAY_START.join();
+        }
+
+        @Override
+        public void close() {
+            CLOSED.complete(true);
+        }
+    }
+
+    @Test
+    void closeWaitsForAClientThatThePoolIsCreating() {
+        var settings = settings().property("interceptor.classes", SlowStart.class.getName());
+        TransactionPool<String, String> pool = pool(settings.closeTimeout(LONG), 1);
+        SlowStart.STARTING.join();
+        var closedBeforeReturn = new CompletableFuture<Boolean>();
+        Thread closing = new Thread(() -> {
+            pool.close();
+            closedBeforeReturn.complete(SlowStart.CLOSED.isDone());
+        });
+
+        closing.start();
+        eventually("a close that waits, or has returned")
+                .until(() -> closing.getState() == Thread.State.TIMED_WAITING || closedBeforeReturn.isDone());
+        SlowStart.MAY_START.complete(true);
+
+        assertThat(closedBeforeReturn.join()).isTrue();
+    }
+
     /** Blocks the close of a client until the test ends or the producer interrupts it. */
     public static final class SlowClose implements ProducerInterceptor<byte[], byte[]> {
         static final CountDownLatch CLOSING = new CountDownLatch(1);
