@@ -121,8 +121,11 @@ class RenewedPasswordTest extends LoginFixture {
         };
         Processor processor =
                 start(builder(Member.CLASSIC, topics).listener(listener).on(topics.input(), topics.copy()));
-        cluster.produce(topics.in(), "key", "before");
-        whileRunning(processor, () -> !values(topics.out()).isEmpty());
+        // With one replica, the lane also replaces each of its two producers before its first transaction.
+        cluster.produce(topics.in(), "key", "first");
+        whileRunning(processor, () -> values(topics.out()).size() == 1);
+        cluster.produce(topics.in(), "key", "second");
+        whileRunning(processor, () -> values(topics.out()).size() == 2);
 
         Files.delete(file);
         cluster.faults().on(ApiKey.PRODUCE).fromClients().once().closeBeforeHandling();
@@ -137,8 +140,8 @@ class RenewedPasswordTest extends LoginFixture {
 
         whileRunning(
                 processor,
-                () -> replaced.getCount() == 0 && values(topics.out()).size() >= 2);
-        assertThat(values(topics.out())).containsExactly("before", "during");
+                () -> replaced.getCount() == 0 && values(topics.out()).size() >= 3);
+        assertThat(values(topics.out())).containsExactly("first", "second", "during");
     }
 
     @Test
