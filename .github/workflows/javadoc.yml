@@ -18,8 +18,9 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
+      - uses: ./.github/actions/maven
       - run: mvn -B -Dpublished -Pjavadoc
       - uses: actions/upload-pages-artifact@v3
         with:

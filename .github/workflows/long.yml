@@ -19,9 +19,6 @@ jobs:
             run: .ci/run --all
           - name: Testcontainers
             run: .ci/check-skips mvn -B -Pdocker -pl sdk-tests/contracts,sdk/spring-boot-starter,examples -am verify
-          - name: Java 21
-            java: 21
-            run: .ci/check-skips mvn -B verify -DtotalsOnly=false
           - name: simulations of the core, the ledger and the loop
             run: >-
               mvn -B -pl sdk -am test -Dsurefire.failIfNoSpecifiedTests=false
@@ -42,11 +39,12 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          # The last version runs the build. .ci/run finds the other one in JAVA_HOME_25_X64.
-          java-version: |
-            25
-            ${{ matrix.java || 17 }}
+          java-version: 25
           cache: maven
+      - uses: ./.github/actions/maven
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       # .ci/run --all installs MySQL with it.
       - uses: mamba-org/setup-micromamba@v2
         if: matrix.name == 'all targets'

@@ -16,10 +16,11 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          # The last version runs the build. .ci/run finds the other one in JAVA_HOME_25_X64.
-          java-version: |
-            25
-            17
+          java-version: 25
+      - uses: ./.github/actions/maven
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - name: Compare the tag with the version
         run: |
           version=$(sed -n 's|^  <version>\(.*\)</version>$|\1|p' pom.xml)
@@ -52,11 +53,12 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           server-id: central
           server-username: CENTRAL_USERNAME
           server-password: CENTRAL_PASSWORD
           gpg-private-key: ${{ secrets.GPG_PRIVATE_KEY }}
+      - uses: ./.github/actions/maven
       - run: mvn -B clean deploy -Dpublished -Prelease -DskipUpload=false
         env:
           CENTRAL_USERNAME: ${{ secrets.CENTRAL_USERNAME }}

@@ -14,8 +14,12 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
+      - uses: ./.github/actions/maven
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - run: .ci/run
       - uses: actions/upload-artifact@v4
         if: failure()

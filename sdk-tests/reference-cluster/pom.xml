@@ -85,12 +85,12 @@
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5-api</artifactId>
+      <artifactId>archunit-junit6-api</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5-engine</artifactId>
+      <artifactId>archunit-junit6-engine</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -1,7 +1,7 @@
 # An image with the packaged jar and only the Java modules that it needs. ../README.md has the commands.
-FROM eclipse-temurin:17-jdk AS runtime
+FROM eclipse-temurin:25-jdk AS runtime
 RUN jlink --add-modules java.base,java.management,java.security.sasl,jdk.httpserver,jdk.unsupported \
-    --strip-java-debug-attributes --no-header-files --no-man-pages --compress=2 --output /opt/java
+    --strip-java-debug-attributes --no-header-files --no-man-pages --compress=zip-6 --output /opt/java
 
 FROM debian:stable-slim
 COPY --from=runtime /opt/java /opt/java

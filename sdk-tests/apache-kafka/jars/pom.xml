@@ -70,7 +70,6 @@
                 </artifactItem>
               </artifactItems>
               <outputDirectory>${project.build.directory}/clients</outputDirectory>
-              <silent>true</silent>
             </configuration>
           </execution>
           <execution>
@@ -82,7 +81,6 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <outputDirectory>${project.build.directory}/${broker.libs}</outputDirectory>
-              <silent>true</silent>
             </configuration>
           </execution>
         </executions>

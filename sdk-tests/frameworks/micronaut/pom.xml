@@ -17,7 +17,7 @@
       <dependency>
         <groupId>io.micronaut</groupId>
         <artifactId>micronaut-core-bom</artifactId>
-        <version>4.10.15</version>
+        <version>5.2.30</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

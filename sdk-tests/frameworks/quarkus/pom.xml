@@ -12,16 +12,12 @@
   <name>kafka-txn with Quarkus</name>
   <description>Tests the code of the guide with Quarkus</description>
 
-  <properties>
-    <junit.version>6.0.3</junit.version>
-  </properties>
-
   <dependencyManagement>
     <dependencies>
       <dependency>
         <groupId>io.quarkus</groupId>
         <artifactId>quarkus-bom</artifactId>
-        <version>3.33.2</version>
+        <version>3.40.2.1</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

@@ -24,7 +24,9 @@ class LoopAppTest {
         kafka.faults().on(ApiKey.END_TXN).onCall(2).closeAfterHandling(); // the commit after the abort
 
         var running = new AtomicBoolean(true);
-        var app = CompletableFuture.runAsync(() -> LoopApp.run(kafka.bootstrapServers(), "0", running::get));
+        var app = CompletableFuture.runAsync(
+                () -> LoopApp.run(kafka.bootstrapServers(), "0", running::get),
+                Thread.ofPlatform().daemon()::start);
         try {
             kafka.awaitLagZero("payment-service", "orders");
         } finally {

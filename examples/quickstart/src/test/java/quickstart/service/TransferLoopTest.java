@@ -53,7 +53,8 @@ class TransferLoopTest {
         List<Boolean> successes = new ArrayList<>();
 
         open(properties, "0");
-        var ended = CompletableFuture.runAsync(() -> run(successes::add));
+        var ended = CompletableFuture.runAsync(
+                () -> run(successes::add), Thread.ofPlatform().daemon()::start);
         try {
             kafka.awaitLagZero("transfers", "orders");
         } finally {
@@ -70,7 +71,8 @@ class TransferLoopTest {
         var properties = Services.properties(kafka);
 
         open(properties, "0");
-        var ended = CompletableFuture.runAsync(() -> run(success -> {}));
+        var ended = CompletableFuture.runAsync(
+                () -> run(success -> {}), Thread.ofPlatform().daemon()::start);
         try (var monitoring = new Monitoring(properties, loop::status, () -> "")) {
             RenamedField.assertUnhealthyWithFewLetters(kafka, monitoring);
         } finally {

@@ -53,7 +53,8 @@ class ImportFileOnThreeBrokersTest {
                                 ? kafka.leader("import-checkpoints", 0)
                                 : kafka.transactionCoordinator("import");
                         kafka.kill(broker);
-                        restart = CompletableFuture.runAsync(() -> kafka.restart(broker));
+                        restart = CompletableFuture.runAsync(
+                                () -> kafka.restart(broker), Thread.ofPlatform().daemon()::start);
                     }
                     assertThat(process.isAlive()).as(runs.output()).isTrue();
                 } finally {

@@ -58,7 +58,8 @@ class InvoicesTest {
                         new LongSerializer())) {
             earlier.initTransactions();
             write(earlier, 1, 7);
-            var load = CompletableFuture.supplyAsync(() -> stored.applyAsLong(input));
+            var load = CompletableFuture.supplyAsync(
+                    () -> stored.applyAsLong(input), Thread.ofPlatform().daemon()::start);
             kafka.requests().on(ApiKey.FETCH).await(2);
             earlier.commitTransaction();
             assertThat(load.join()).isEqualTo(7);

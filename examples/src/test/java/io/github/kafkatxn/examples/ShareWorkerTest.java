@@ -38,7 +38,9 @@ class ShareWorkerTest {
                 .changeAnswer(EndTxnResponseData.class, answer -> answer.setErrorCode(Errors.PRODUCER_FENCED.code()));
 
         var running = new AtomicBoolean(true);
-        var worker = CompletableFuture.runAsync(() -> ShareWorker.run(kafka.bootstrapServers(), "0", running::get));
+        var worker = CompletableFuture.runAsync(
+                () -> ShareWorker.run(kafka.bootstrapServers(), "0", running::get),
+                Thread.ofPlatform().daemon()::start);
         try {
             kafka.awaitLagZero("workers", "jobs");
             kafka.produce("jobs", "invalid", "");
@@ -64,7 +66,9 @@ class ShareWorkerTest {
             kafka.createTopics("jobs", "results", "jobs-dead");
             kafka.configureShareGroup("workers");
             var running = new AtomicBoolean(true);
-            var worker = CompletableFuture.runAsync(() -> ShareWorker.run(kafka.bootstrapServers(), "0", running::get));
+            var worker = CompletableFuture.runAsync(
+                    () -> ShareWorker.run(kafka.bootstrapServers(), "0", running::get),
+                    Thread.ofPlatform().daemon()::start);
             try {
                 duringJobs(kafka, 0, () -> {
                     clock.advance(Duration.ofSeconds(31));

@@ -86,6 +86,7 @@ record Failure(Throwable cause, ExceptionKind kind) {
      *
      * @return the exception, or a copy if it is shared
      */
+    @SuppressWarnings("ReferenceEquality") // It must be the same object.
     static Throwable copyIfShared(Throwable cause) {
         if (cause instanceof ApiException shared) {
             Errors code = Errors.forException(shared);

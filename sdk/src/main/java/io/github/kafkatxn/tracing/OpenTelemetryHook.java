@@ -60,6 +60,7 @@ public final class OpenTelemetryHook implements RecordHook {
 
     private static final TextMapGetter<Headers> GETTER = new TextMapGetter<>() {
         @Override
+        @SuppressWarnings("deprecation") // Older versions of OpenTelemetry require it.
         public Iterable<String> keys(Headers headers) {
             return Stream.of(headers.toArray()).map(Header::key).toList();
         }

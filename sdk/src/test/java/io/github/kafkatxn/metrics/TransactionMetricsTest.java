@@ -202,6 +202,7 @@ class TransactionMetricsTest {
     }
 
     @Test
+    @SuppressWarnings("JUnitMethodInvoked") // It builds on that scenario.
     void aMereProducerHasNoMeterOfAProcessor() {
         everyOutcomeCategoryAndActionHasItsOwnCounter();
         metrics.onRecreate("id");
@@ -233,6 +234,7 @@ class TransactionMetricsTest {
     }
 
     @Test
+    @SuppressWarnings("JUnitMethodInvoked") // It builds on that scenario.
     void afterTheStartOfAProcessorNoEventRegistersANewMeter() {
         metrics.onLag(1, 0);
         List<Meter.Id> before = registry.getMeters().stream().map(Meter::getId).toList();

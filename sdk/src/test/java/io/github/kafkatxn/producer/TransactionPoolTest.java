@@ -89,7 +89,8 @@ class TransactionPoolTest {
         TransactionPool<String, String> pool =
                 TransactionPool.start(SETTINGS, 1, StringSerializer::new, SlowSerializer::new);
         var call = CompletableFuture.supplyAsync(
-                () -> pool.run(Duration.ofMinutes(1), batch -> batch.send(new ProducerRecord<>("out", "a"))));
+                () -> pool.run(Duration.ofMinutes(1), batch -> batch.send(new ProducerRecord<>("out", "a"))),
+                Thread.ofPlatform().daemon()::start);
         started.join();
 
         pool.close();

@@ -28,18 +28,10 @@ final class Console implements AutoCloseable {
     }
 
     /** {@return whether the stream is the standard output, and a terminal shows it} */
-    @SuppressWarnings({"SystemConsoleNull", "ReferenceEquality"})
+    @SuppressWarnings({"ReferenceEquality", "SystemConsoleNull"})
     static boolean isTerminal(PrintStream out) {
         var console = System.console();
-        if (out != System.out || console == null) {
-            return false;
-        }
-        try {
-            // Since Java 22, a redirected output can have a console too.
-            return (boolean) java.io.Console.class.getMethod("isTerminal").invoke(console);
-        } catch (ReflectiveOperationException beforeJava22) {
-            return true;
-        }
+        return out == System.out && console != null && console.isTerminal();
     }
 
     synchronized void line(String text) {

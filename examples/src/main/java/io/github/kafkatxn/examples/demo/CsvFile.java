@@ -56,7 +56,7 @@ final class CsvFile {
         List<CsvFile> readings = Stream.of(',', ';', '\t', '|')
                 .map(separator -> new CsvFile(text, separator))
                 .sorted(Comparator.<CsvFile>comparingLong(file -> -file.splitRows)
-                        .thenComparing(file -> -file.names().size()))
+                        .thenComparingInt(file -> -file.names().size()))
                 .toList();
         CsvFile best = readings.get(0);
         CsvFile second = readings.get(1);

@@ -72,6 +72,7 @@ public record Rows(List<String> columns, List<String> lines) {
     }
 
     /** The bytes of a file do not show its code page, so a guess would garble letters. */
+    @SuppressWarnings("PreferCharsetOverload") // The mark gives only a name.
     private static String decode(InputStream file, Charset encoding) throws IOException {
         try (var in = BOMInputStream.builder()
                 .setInputStream(file)

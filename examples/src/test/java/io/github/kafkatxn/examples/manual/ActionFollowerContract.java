@@ -41,8 +41,9 @@ abstract class ActionFollowerContract {
                     .get();
             payments.assign(List.of(new TopicPartition("payments", 0)));
             var running = new AtomicBoolean(true);
-            var application =
-                    CompletableFuture.runAsync(() -> ActionFollower.payOrders(bootstrapServers(), "0", running::get));
+            var application = CompletableFuture.runAsync(
+                    () -> ActionFollower.payOrders(bootstrapServers(), "0", running::get),
+                    Thread.ofPlatform().daemon()::start);
             try {
                 for (String order : List.of("10 EUR", "20 EUR", "30 EUR")) {
                     orders.send(new ProducerRecord<>("orders", order)).get();

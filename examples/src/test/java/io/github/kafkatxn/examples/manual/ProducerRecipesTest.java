@@ -56,7 +56,8 @@ class ProducerRecipesTest {
         var orders = List.of(order("10 EUR"), order("20 EUR"));
         try (var producer = ready(settings(kafka))) {
             var calls = new ArrayList<CompletableFuture<ProducerRecord<String, String>>>();
-            orders.forEach(order -> calls.add(CompletableFuture.supplyAsync(() -> toPayment(order))));
+            orders.forEach(order -> calls.add(CompletableFuture.supplyAsync(
+                    () -> toPayment(order), Thread.ofPlatform().daemon()::start)));
             var payments = calls.stream().map(CompletableFuture::join).toList();
             try (var transaction = producer.beginTransaction().orElseThrow()) {
                 payments.forEach(transaction::send);
@@ -74,9 +75,15 @@ class ProducerRecipesTest {
         try (var producer = ready(settings(kafka))) {
             var transaction = withPayment(producer);
 
-            assertThat(CompletableFuture.supplyAsync(transaction::abort).join().action())
+            assertThat(CompletableFuture.supplyAsync(
+                                    transaction::abort, Thread.ofPlatform().daemon()::start)
+                            .join()
+                            .action())
                     .contains(Action.STOP);
-            CompletableFuture.supplyAsync(producer::recreate).join().orElseThrow();
+            CompletableFuture.supplyAsync(
+                            producer::recreate, Thread.ofPlatform().daemon()::start)
+                    .join()
+                    .orElseThrow();
 
             assertThat(transaction.commit().action()).contains(Action.RECREATE);
         }

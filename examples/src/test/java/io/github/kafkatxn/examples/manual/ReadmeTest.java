@@ -129,28 +129,6 @@ class ReadmeTest {
         assertCompilesAlone(all(JAVA_BLOCK, ROOT.resolve("README.md")).get(1), project);
     }
 
-    /** Java 17 has patterns in a switch as a preview, so the build cannot compile this file with the other tests. */
-    @Test
-    void theSwitchOnTheResultsCompilesWithoutADefault(@TempDir Path classes) {
-        var messages = new ByteArrayOutputStream();
-        int status = ToolProvider.getSystemJavaCompiler()
-                .run(
-                        null,
-                        messages,
-                        messages,
-                        "-proc:none",
-                        "--enable-preview",
-                        "--release",
-                        String.valueOf(Runtime.version().feature()),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        "-d",
-                        classes.toString(),
-                        "src/test/resources/ResultSwitch.java");
-
-        assertThat(status).as(messages.toString(UTF_8)).isZero();
-    }
-
     private static void assertCompilesAlone(String block, Path project) throws IOException {
         Matcher name = CLASS_NAME.matcher(block);
         assertThat(name.find()).as("the block declares a class").isTrue();

@@ -92,7 +92,8 @@ final class TracingBenchmark {
                         new PropagatingReceiverTracingObservationHandler<>(tracer, propagator),
                         new PropagatingSenderTracingObservationHandler<>(tracer, propagator),
                         new DefaultTracingObservationHandler(tracer)))
-                .observationHandler(new DefaultMeterObservationHandler(new SimpleMeterRegistry()));
+                .observationHandler(DefaultMeterObservationHandler.builder(new SimpleMeterRegistry())
+                        .build());
         return registry;
     }
 

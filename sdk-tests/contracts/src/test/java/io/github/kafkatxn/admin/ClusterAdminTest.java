@@ -1,5 +1,6 @@
 package io.github.kafkatxn.admin;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ClusterSettings;
@@ -101,7 +102,7 @@ class ClusterAdminTest {
                 .future()
                 .handle((topic, failure) -> admin.topics().names(deadline));
 
-        assertThat(CompletableFuture.runAsync(admin::close)).succeedsWithin(Duration.ofSeconds(30));
+        assertThat(CompletableFuture.runAsync(admin::close, OWN_THREAD)).succeedsWithin(Duration.ofSeconds(30));
         assertThat(callback).isDone();
         kafka.runningNodes().forEach(kafka::resumeNode);
     }

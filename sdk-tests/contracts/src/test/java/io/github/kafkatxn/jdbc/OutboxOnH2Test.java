@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -235,7 +236,8 @@ class OutboxOnH2Test {
             try {
                 serializing.get(30, TimeUnit.SECONDS);
 
-                assertThat(CompletableFuture.runAsync(outbox::close)).succeedsWithin(Duration.ofSeconds(30));
+                assertThat(CompletableFuture.runAsync(outbox::close, OWN_THREAD))
+                        .succeedsWithin(Duration.ofSeconds(30));
             } finally {
                 serialized.complete(new byte[0]);
                 send.get();

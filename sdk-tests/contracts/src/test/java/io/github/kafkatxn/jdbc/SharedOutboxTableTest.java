@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -61,7 +62,7 @@ class SharedOutboxTableTest {
         FaultRule unanswered =
                 kafka.faults().on(ApiKey.DESCRIBE_CLUSTER).everyTime().hold();
         try (standby) {
-            var start = CompletableFuture.runAsync(standby::start, task -> new Thread(task).start());
+            var start = CompletableFuture.runAsync(standby::start, OWN_THREAD);
             Shop.await(standby::isRunning);
 
             shop.send(standby, List.of("b"));

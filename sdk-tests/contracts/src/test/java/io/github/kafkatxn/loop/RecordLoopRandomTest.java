@@ -1,5 +1,6 @@
 package io.github.kafkatxn.loop;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.TopicsFixture.strings;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -187,7 +188,7 @@ class RecordLoopRandomTest {
                         second.callUntil(() -> !stays.get());
                     }
                 },
-                task -> new Thread(task).start());
+                OWN_THREAD);
         member.inTransform = () -> {
             if (arrival.complete(null)) {
                 kafka.requests().on(ApiKey.JOIN_GROUP).clientId("second").await(2);

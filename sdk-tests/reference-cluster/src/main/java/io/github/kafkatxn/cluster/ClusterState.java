@@ -252,7 +252,7 @@ public final class ClusterState {
                 .flatMap(partition -> inLog(partition, led -> TransactionLog.latest(led.log(), count)).stream())
                 .map(step -> new TransactionStep(
                         step.transactionalId(), step.updatedMs(), step.state().title(), step.partitions()))
-                .sorted(Comparator.comparing(TransactionStep::timestamp))
+                .sorted(Comparator.comparingLong(TransactionStep::timestamp))
                 .toList();
     }
 

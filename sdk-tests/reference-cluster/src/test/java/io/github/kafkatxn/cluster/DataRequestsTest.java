@@ -7,7 +7,6 @@ import static io.github.kafkatxn.cluster.DataRequests.listOffsets;
 import static io.github.kafkatxn.cluster.DataRequests.only;
 import static io.github.kafkatxn.cluster.DataRequests.plain;
 import static io.github.kafkatxn.cluster.DataRequests.produce;
-import static io.github.kafkatxn.cluster.DataRequests.values;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
@@ -55,7 +54,7 @@ class DataRequestsTest extends DataRequestsSetup {
             assertThat(data.highWatermark()).isEqualTo(11);
             assertThat(data.lastStableOffset()).isEqualTo(11);
             assertThat(data.abortedTransactions()).isNull();
-            assertThat(values(data)).startsWith("v5", "v6").hasSize(9);
+            assertThat(DataRequests.values(data)).startsWith("v5", "v6").hasSize(9);
         }
     }
 
@@ -157,7 +156,7 @@ class DataRequestsTest extends DataRequestsSetup {
         assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.NONE);
         assertThat(answer.baseOffset()).isEqualTo(1);
         FetchResponseData fetched = node0.send(fetch("", topic, 0, 0), 18, FetchResponseData.class);
-        assertThat(values(only(fetched))).containsExactly("v0", "v1");
+        assertThat(DataRequests.values(only(fetched))).containsExactly("v0", "v1");
     }
 
     private ListOffsetsPartitionResponse offset(long timestamp, int version) throws IOException {

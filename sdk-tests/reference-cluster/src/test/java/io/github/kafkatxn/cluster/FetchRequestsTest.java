@@ -5,7 +5,6 @@ import static io.github.kafkatxn.cluster.DataRequests.fetch;
 import static io.github.kafkatxn.cluster.DataRequests.only;
 import static io.github.kafkatxn.cluster.DataRequests.plain;
 import static io.github.kafkatxn.cluster.DataRequests.produce;
-import static io.github.kafkatxn.cluster.DataRequests.values;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -41,7 +40,7 @@ class FetchRequestsTest extends DataRequestsSetup {
         assertThat(same.responses()).isEmpty();
 
         produceTo(0, plain("a"), 13);
-        assertThat(values(only(node0.send(next(opened, 2), 18, FetchResponseData.class))))
+        assertThat(DataRequests.values(only(node0.send(next(opened, 2), 18, FetchResponseData.class))))
                 .containsExactly("a");
         FetchRequestData further =
                 next(opened, 3).setTopics(fetch(TOPIC, id, 0, 1).topics());
@@ -72,20 +71,22 @@ class FetchRequestsTest extends DataRequestsSetup {
             ProduceRequestData request = produce("", id, 0, plain("late"));
             other.send(request, 13, ProduceResponseData.class);
         }
-        assertThat(values(only(node0.read(waiting, 18, FetchResponseData.class))))
+        assertThat(DataRequests.values(only(node0.read(waiting, 18, FetchResponseData.class))))
                 .containsExactly("late");
     }
 
     @Test
     void waitingFetchFailsWhenTheLeaderMoves() throws Exception {
         FetchRequestData waiting = fetch(TOPIC, id, 0, 0).setMaxWaitMs(600_000);
-        CompletableFuture<FetchResponseData> answer = CompletableFuture.supplyAsync(() -> {
-            try {
-                return node0.send(waiting, 18, FetchResponseData.class);
-            } catch (IOException e) {
-                throw new IllegalStateException(e);
-            }
-        });
+        CompletableFuture<FetchResponseData> answer = CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        return node0.send(waiting, 18, FetchResponseData.class);
+                    } catch (IOException e) {
+                        throw new IllegalStateException(e);
+                    }
+                },
+                Thread.ofPlatform().daemon()::start);
         cluster.moveLeader(new TopicPartition(TOPIC, 0), 1);
         FetchResponseData response = answer.get(60, TimeUnit.SECONDS);
         assertThat(only(response).errorCode()).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());

@@ -1,7 +1,6 @@
 package io.github.kafkatxn.cluster;
 
 import static io.github.kafkatxn.cluster.ShareClients.poll;
-import static io.github.kafkatxn.cluster.ShareClients.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -131,7 +130,7 @@ class LostAcknowledgementsTest {
     private List<String> redelivered() {
         try (KafkaShareConsumer<String, String> consumer = ShareClients.explicit(bootstrap, GROUP)) {
             consumer.subscribe(List.of("in"));
-            return values(poll(consumer));
+            return ShareClients.values(poll(consumer));
         }
     }
 }

@@ -1,7 +1,6 @@
 package io.github.kafkatxn.cluster;
 
 import static io.github.kafkatxn.cluster.ShareClients.poll;
-import static io.github.kafkatxn.cluster.ShareClients.values;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -91,14 +90,14 @@ class ShareGroupsTest {
         try (KafkaShareConsumer<String, String> consumer = ShareClients.consumer(bootstrap, GROUP, settings)) {
             consumer.subscribe(List.of("in"));
             List<ConsumerRecord<String, String>> records = poll(consumer);
-            assertThat(values(records)).containsExactly("0", "1", "2");
+            assertThat(ShareClients.values(records)).containsExactly("0", "1", "2");
             consumer.acknowledge(records.get(0), AcknowledgeType.ACCEPT);
             consumer.acknowledge(records.get(1), AcknowledgeType.RELEASE);
             consumer.acknowledge(records.get(2), AcknowledgeType.REJECT);
             assertThat(consumer.commitSync().values()).allMatch(Optional::isEmpty);
 
             List<ConsumerRecord<String, String>> again = poll(consumer);
-            assertThat(values(again)).containsExactly("1");
+            assertThat(ShareClients.values(again)).containsExactly("1");
             assertThat(again.get(0).deliveryCount()).contains((short) 2);
             consumer.acknowledge(again.get(0), AcknowledgeType.ACCEPT);
             assertThat(consumer.commitSync().values()).allMatch(Optional::isEmpty);
@@ -115,11 +114,13 @@ class ShareGroupsTest {
             // An open fetch would acquire the record again. While the consumer acknowledges, it has none at that node.
             FaultRule held =
                     cluster.faults().on(ApiKey.SHARE_ACKNOWLEDGE).once().hold();
-            CompletableFuture<Void> expiry = CompletableFuture.runAsync(() -> {
-                Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> held.hits() > 0);
-                clock.advance(Duration.ofSeconds(30));
-                held.release();
-            });
+            CompletableFuture<Void> expiry = CompletableFuture.runAsync(
+                    () -> {
+                        Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> held.hits() > 0);
+                        clock.advance(Duration.ofSeconds(30));
+                        held.release();
+                    },
+                    Thread.ofPlatform().daemon()::start);
             consumer.acknowledge(record, AcknowledgeType.ACCEPT);
             Map<TopicIdPartition, Optional<KafkaException>> results = consumer.commitSync();
             expiry.join();
@@ -162,7 +163,7 @@ class ShareGroupsTest {
             }
             ShareClients.produce(bootstrap, "in", 0, 1, 2);
             List<ConsumerRecord<String, String>> next = poll(consumer);
-            assertThat(values(next)).containsExactly("1");
+            assertThat(ShareClients.values(next)).containsExactly("1");
             consumer.acknowledge(next.get(0), AcknowledgeType.ACCEPT);
         }
     }
@@ -182,7 +183,7 @@ class ShareGroupsTest {
                 again.addAll(polled);
                 polled.forEach(record -> second.acknowledge(record, AcknowledgeType.ACCEPT));
             }
-            assertThat(values(again)).containsExactlyInAnyOrder("0", "1", "2", "3", "4");
+            assertThat(ShareClients.values(again)).containsExactlyInAnyOrder("0", "1", "2", "3", "4");
         }
     }
 
@@ -192,7 +193,7 @@ class ShareGroupsTest {
         try (KafkaShareConsumer<String, String> consumer = ShareClients.explicit(bootstrap, GROUP)) {
             consumer.subscribe(List.of("in"));
             List<ConsumerRecord<String, String>> records = poll(consumer);
-            assertThat(values(records)).containsExactly("0", "1", "2", "3");
+            assertThat(ShareClients.values(records)).containsExactly("0", "1", "2", "3");
             consumer.acknowledge(records.get(0), AcknowledgeType.ACCEPT);
             consumer.acknowledge(records.get(1), AcknowledgeType.RELEASE);
             consumer.acknowledge(records.get(2), AcknowledgeType.ACCEPT);
@@ -207,7 +208,7 @@ class ShareGroupsTest {
                 again.addAll(polled);
                 polled.forEach(record -> consumer.acknowledge(record, AcknowledgeType.ACCEPT));
             }
-            assertThat(values(again)).containsExactlyInAnyOrder("1", "3");
+            assertThat(ShareClients.values(again)).containsExactlyInAnyOrder("1", "3");
         }
     }
 
@@ -227,7 +228,7 @@ class ShareGroupsTest {
             consumer.subscribe(List.of("in"));
             assertThat(consumer.poll(Duration.ofMillis(500))).isEmpty();
             producer.commitTransaction();
-            assertThat(values(poll(consumer))).containsExactly("committed");
+            assertThat(ShareClients.values(poll(consumer))).containsExactly("committed");
         }
     }
 
@@ -267,7 +268,7 @@ class ShareGroupsTest {
                         PARTITION, info -> assertThat(info.startOffset()).isEqualTo(1));
         try (KafkaShareConsumer<String, String> consumer = ShareClients.consumer(bootstrap, GROUP, Map.of())) {
             consumer.subscribe(List.of("in"));
-            assertThat(values(poll(consumer))).first().isEqualTo("1");
+            assertThat(ShareClients.values(poll(consumer))).first().isEqualTo("1");
         }
         admin.deleteShareGroupOffsets(GROUP, Set.of("in")).all().get();
         assertThat(offsets()).isEmpty();

@@ -215,7 +215,8 @@ class TransactionalShareFailoverTest {
         FaultRule late =
                 fixture.cluster.faults().on(ApiKey.WRITE_SHARE_GROUP_STATE).hold();
         CompletableFuture<Errors> staged = CompletableFuture.supplyAsync(
-                () -> fixture.acknowledgeInTransactionOnce(member, producer, IN, 0, 0, ACCEPT));
+                () -> fixture.acknowledgeInTransactionOnce(member, producer, IN, 0, 0, ACCEPT),
+                Thread.ofPlatform().daemon()::start);
         late.awaitHit();
         try (TransactionClient other = TransactionClient.of(fixture.cluster, 2)) {
             other.endAndWait(5, ID, producer, false);
@@ -233,7 +234,8 @@ class TransactionalShareFailoverTest {
         FaultRule late =
                 fixture.cluster.faults().on(ApiKey.WRITE_SHARE_GROUP_STATE).holdAnswer();
         CompletableFuture<Errors> staged = CompletableFuture.supplyAsync(
-                () -> fixture.acknowledgeInTransactionOnce(member, producer, IN, 0, 0, ACCEPT));
+                () -> fixture.acknowledgeInTransactionOnce(member, producer, IN, 0, 0, ACCEPT),
+                Thread.ofPlatform().daemon()::start);
         late.awaitHit();
         try (TransactionClient other = TransactionClient.of(fixture.cluster, 2)) {
             other.endAndWait(5, ID, producer, commit);

@@ -1,6 +1,5 @@
 package io.github.kafkatxn.standalone;
 
-import com.fasterxml.jackson.jr.ob.JSON;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.github.kafkatxn.cluster.ReferenceCluster;
@@ -17,6 +16,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.KafkaException;
+import tools.jackson.jr.ob.JSON;
 
 /**
  * A web page that shows the topics, groups and transactions of a cluster. Its buttons cause faults. The page loads

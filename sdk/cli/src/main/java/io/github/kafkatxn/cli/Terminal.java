@@ -1,6 +1,5 @@
 package io.github.kafkatxn.cli;
 
-import com.fasterxml.jackson.jr.ob.JSON;
 import java.io.BufferedWriter;
 import java.io.Console;
 import java.io.FileDescriptor;
@@ -19,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.regex.Pattern;
+import tools.jackson.jr.ob.JSON;
 
 /**
  * The only way to standard output and standard error. It escapes each character that a terminal would obey or cannot
@@ -52,25 +52,16 @@ final class Terminal {
     }
 
     /** {@code System.out} would hide a full disk or a closed pipe. */
-    @SuppressWarnings("SystemConsoleNull") // isTerminal covers Java 22.
+    @SuppressWarnings("SystemConsoleNull") // Without a terminal, Java 25 has no console.
     static Terminal ofProcess() {
         Console console = System.console();
-        boolean interactive = console != null && isTerminal(console);
+        boolean interactive = console != null && console.isTerminal();
         return new Terminal(
                 new FileOutputStream(FileDescriptor.out),
                 System.err,
                 console == null ? Charset.defaultCharset() : console.charset(),
                 interactive,
                 interactive ? TerminalWidth.ofProcess() : Integer.MAX_VALUE);
-    }
-
-    /** From Java 22, a process can have a console although its output is redirected. */
-    private static boolean isTerminal(Console console) {
-        try {
-            return Boolean.TRUE.equals(Console.class.getMethod("isTerminal").invoke(console));
-        } catch (ReflectiveOperationException beforeJava22) {
-            return true;
-        }
     }
 
     /** {@return the characters that fit into a line} A file or a pipe has no limit. */
@@ -99,11 +90,7 @@ final class Terminal {
 
     /** Writes one line of ASCII, which arrives unchanged in every locale. */
     void json(Map<String, ?> fields) {
-        try {
-            write(escape(WRITER.asString(fields), character -> character >= ' ' && character <= '~'));
-        } catch (IOException e) {
-            throw new IllegalStateException(e);
-        }
+        write(escape(WRITER.asString(fields), character -> character >= ' ' && character <= '~'));
     }
 
     /** Writes a line to standard error. */

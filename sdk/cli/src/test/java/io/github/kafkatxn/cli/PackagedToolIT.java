@@ -42,7 +42,7 @@ class PackagedToolIT {
         assertThat(Jar.start(folder, "--version").finish().ok()).matches("kafka-txn \\d.*\\R");
     }
 
-    /** Java 17 prints neither of the warnings that these attributes prevent, so this test reads the manifest. */
+    /** Only Java 26 warns about a write to a final field, so this test reads the manifest. */
     @ParameterizedTest
     @ValueSource(strings = {"Enable-Native-Access", "Enable-Final-Field-Mutation"})
     void theManifestAllowsNativeCodeAndWritesToFinalFields(String attribute) throws Exception {

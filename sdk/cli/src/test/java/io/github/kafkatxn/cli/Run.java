@@ -3,11 +3,9 @@ package io.github.kafkatxn.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.jr.ob.JSON;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Map;
+import tools.jackson.jr.ob.JSON;
 
 /** The result of one command. */
 record Run(int code, String out, String err) {
@@ -28,11 +26,7 @@ record Run(int code, String out, String err) {
     }
 
     Map<String, Object> json() {
-        try {
-            return JSON.std.mapFrom(out);
-        } catch (IOException e) {
-            throw new UncheckedIOException(err, e);
-        }
+        return JSON.std.mapFrom(out);
     }
 
     /** Asserts that the command has printed nothing but one line with the cause. */

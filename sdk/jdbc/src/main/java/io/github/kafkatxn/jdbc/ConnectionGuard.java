@@ -25,6 +25,7 @@ final class ConnectionGuard {
         this.beforeStatement = beforeStatement;
     }
 
+    @SuppressWarnings("ReferenceEquality") // It must be the same object.
     private @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
         String name = method.getName();
         // The transaction is writable already, and PostgreSQL rejects the call in an open transaction.

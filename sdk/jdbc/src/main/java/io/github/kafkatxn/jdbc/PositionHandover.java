@@ -33,7 +33,7 @@ final class PositionHandover {
             Row::rows,
             Comparator.comparing(PartitionRows::group)
                     .thenComparing(PartitionRows::topicId)
-                    .thenComparing(PartitionRows::partition));
+                    .thenComparingInt(PartitionRows::partition));
 
     private PositionHandover() {}
 

@@ -31,6 +31,7 @@ record TopicRows(String group, String topicId, String topic) {
     private static final String USED = " FROM #positions WHERE group_id = ? AND next_offset <> -1";
 
     /** {@return the other ids of the topic, with their number of rows of outputs; empty if this id is in use} */
+    @SuppressWarnings("MixedMutabilityReturnType") // Callers only read the result.
     Map<String, Long> formerIds(Sql sql) throws SQLException {
         // An id that was handed over is no move. The command that accepts a move would clear its marks.
         if (!sql.query("SELECT 1" + USED + " AND topic_id = ? LIMIT 1", row -> true, group, topicId)

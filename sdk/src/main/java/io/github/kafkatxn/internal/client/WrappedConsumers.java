@@ -41,6 +41,7 @@ public final class WrappedConsumers {
         return wrapper;
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType") // Callers only read the result.
     private static List<Object> delegates(Object owner) throws IllegalAccessException {
         if (Proxy.isProxyClass(owner.getClass())) {
             return List.of(Proxy.getInvocationHandler(owner));

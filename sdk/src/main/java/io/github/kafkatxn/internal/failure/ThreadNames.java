@@ -6,6 +6,6 @@ public final class ThreadNames {
 
     /** {@return the name of a thread, or its id} A virtual thread has no name by default. */
     public static String of(Thread thread) {
-        return thread.getName().isEmpty() ? "#" + thread.getId() : thread.getName();
+        return thread.getName().isEmpty() ? "#" + thread.threadId() : thread.getName();
     }
 }

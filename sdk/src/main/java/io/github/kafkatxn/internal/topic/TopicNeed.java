@@ -146,7 +146,9 @@ enum TopicNeed {
     }
 
     private static Optional<TopicFacts> largest(List<TopicFacts> sources) {
-        return sources.stream().filter(source -> maxBytes(source) > 0).max(Comparator.comparing(TopicNeed::maxBytes));
+        return sources.stream()
+                .filter(source -> maxBytes(source) > 0)
+                .max(Comparator.comparingLong(TopicNeed::maxBytes));
     }
 
     private static long maxBytes(TopicFacts topic) {

@@ -55,6 +55,7 @@ public final class ErrorText {
     }
 
     /** Appends the class and message of an exception and of its cause. */
+    @SuppressWarnings("ReferenceEquality") // It must be the same object.
     private static void describe(StringBuilder text, Throwable cause) {
         sentence(text, cause);
         Throwable inner = cause.getCause();

@@ -62,7 +62,9 @@ class RenewingClientTest {
                 this::create,
                 client -> logins.all(),
                 (client, timeout) -> events.add("callback receives "
-                        + CompletableFuture.supplyAsync(self.join()::get).join())));
+                        + CompletableFuture.supplyAsync(
+                                        self.join()::get, Thread.ofPlatform().daemon()::start)
+                                .join())));
         self.join().get();
         logins.refuse("failed-authentication-total");
 
@@ -114,7 +116,10 @@ class RenewingClientTest {
     void aCloseDuringTheFactoryClosesTheClientLater() {
         CompletableFuture<RenewingClient<String>> self = new CompletableFuture<>();
         RenewingClient<String> client = renewing(() -> {
-            CompletableFuture.runAsync(() -> self.join().close(Duration.ZERO)).join();
+            CompletableFuture.runAsync(
+                            () -> self.join().close(Duration.ZERO),
+                            Thread.ofPlatform().daemon()::start)
+                    .join();
             return create();
         });
         self.complete(client);

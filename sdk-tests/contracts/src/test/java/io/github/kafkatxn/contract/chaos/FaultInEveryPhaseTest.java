@@ -70,7 +70,7 @@ class FaultInEveryPhaseTest {
         }
     }
 
-    private enum Fault {
+    enum Fault {
         LEADER_KILLED,
         COORDINATOR_KILLED,
         COORDINATOR_PAUSED

@@ -2,7 +2,7 @@ package io.github.kafkatxn.contract.deadletter;
 
 import static io.github.kafkatxn.contract.deadletter.LetterTopics.CAUSE;
 import static io.github.kafkatxn.contract.deadletter.LetterTopics.HEADER;
-import static io.github.kafkatxn.contract.deadletter.LetterTopics.values;
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static io.github.kafkatxn.deadletter.LetterFilter.all;
@@ -106,7 +106,7 @@ abstract class DeadLettersContract extends KafkaFixture {
                                 assertThat(e.kind()).as(e.getMessage()).isEqualTo(Kind.FENCED);
                             }
                         },
-                        task -> new Thread(task).start()))
+                        OWN_THREAD))
                 .limit(3)
                 .toList();
         operators.forEach(CompletableFuture::join);
@@ -227,11 +227,11 @@ abstract class DeadLettersContract extends KafkaFixture {
                         .count())
                 .isOne();
         assertThat(letters.discard(all().exception("Parse")).count()).isOne();
-        assertThat(values(letters, all())).containsExactly("a", "d");
+        assertThat(LetterTopics.values(letters, all())).containsExactly("a", "d");
         assertThat(letters.replay(all()).count()).isEqualTo(2);
 
         assertThat(topics.retried()).containsExactly("c", "a", "d");
-        assertThat(values(topics.builder(other).build(), all())).containsExactly("other");
+        assertThat(LetterTopics.values(topics.builder(other).build(), all())).containsExactly("other");
     }
 
     @Test
@@ -314,7 +314,7 @@ abstract class DeadLettersContract extends KafkaFixture {
             assertThat(problem.reason()).contains(target, "RecordTooLargeException");
         });
         assertThat(probe().committedValues(target).stream().map(String::length)).containsExactly(1, 3 << 20, 1, 1);
-        assertThat(values(letters, all())).containsExactly(tooLarge);
+        assertThat(LetterTopics.values(letters, all())).containsExactly(tooLarge);
     }
 
     @Test
@@ -337,7 +337,7 @@ abstract class DeadLettersContract extends KafkaFixture {
                     "replayed=Aw;discarded=;")));
             long end = probe().logEnd(topics.state);
 
-            var second = CompletableFuture.supplyAsync(() -> letters.replay(all()), task -> new Thread(task).start());
+            var second = CompletableFuture.supplyAsync(() -> letters.replay(all()), OWN_THREAD);
             eventually("the fencing").until(() -> probe().logEnd(topics.state) >= end + 2);
             DeadLetters impatient =
                     topics.builder().timeout(Duration.ofSeconds(1)).build();
@@ -407,7 +407,7 @@ abstract class DeadLettersContract extends KafkaFixture {
         assertThat(topics.retried()).containsExactly("a", "c");
 
         letters.acceptLostState();
-        assertThat(values(letters, all())).containsExactly("b");
+        assertThat(LetterTopics.values(letters, all())).containsExactly("b");
     }
 
     @Test

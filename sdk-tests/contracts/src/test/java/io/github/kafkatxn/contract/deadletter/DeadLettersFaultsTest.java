@@ -1,6 +1,7 @@
 package io.github.kafkatxn.contract.deadletter;
 
 import static io.github.kafkatxn.contract.deadletter.DeadLettersContract.failure;
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
@@ -302,7 +303,7 @@ class DeadLettersFaultsTest extends KafkaFixture {
                         return e;
                     }
                 },
-                task -> new Thread(task).start());
+                OWN_THREAD);
     }
 
     private static void allow(

@@ -38,7 +38,7 @@ class RenamedInternalsTest {
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
     /** Some internals, and the cell of the reference that says what happens without them. */
-    private record Row(List<String> names, String without) {
+    record Row(List<String> names, String without) {
         boolean stopsAcknowledgements() {
             return without.contains("Share acknowledgements in a transaction fail.");
         }

@@ -2,7 +2,6 @@ package io.github.kafkatxn.contract.environment;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.commitStart;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
@@ -14,11 +13,9 @@ import io.github.kafkatxn.processor.Topic;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.serialization.Serdes;
@@ -27,9 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A processor runs its transforms on virtual threads, in a process with Java 25 and a single carrier thread. */
+/** A processor runs its transforms on virtual threads, in a process with a single carrier thread. */
 @Timeout(300)
-@Tag("nightly")
+@Tag("exhaustive")
 class VirtualThreadsTest {
     private static final int KEYS = 50;
     private static final int RECORDS = 4 * KEYS;
@@ -38,8 +35,6 @@ class VirtualThreadsTest {
     @WithKafka
     void blockedAndFailedTransformsProduceEachOutputOnceAndInOrder(ReferenceCluster kafka, @TempDir Path folder)
             throws Exception {
-        Optional<Path> java = InstalledJdks.java(25);
-        assumeTrue(java.isPresent(), "JDK 25 was not found; set JAVA_HOME_25");
         kafka.createTopics("in:1", "out:1");
         for (int i = 0; i < RECORDS; i++) {
             kafka.produce("in", "key" + i % KEYS, String.valueOf(i));
@@ -49,7 +44,7 @@ class VirtualThreadsTest {
 
         Path log = folder.resolve("log");
         Process application = new ProcessBuilder(
-                        java.orElseThrow().toString(),
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
                         "-Djdk.virtualThreadScheduler.parallelism=1",
                         "-Djdk.virtualThreadScheduler.maxPoolSize=1",
@@ -77,7 +72,7 @@ class VirtualThreadsTest {
         assertThat(kafka.records("out")).extracting(TopicRecord::value).isEqualTo(expected);
     }
 
-    /** Runs until its standard input ends. It uses reflection, because the build compiles it for Java 17. */
+    /** Runs until its standard input ends. */
     static final class Application {
         private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
         private static final Topic<String, String> OUT = Topic.of("out", Serdes::String, Serdes::String);
@@ -85,20 +80,16 @@ class VirtualThreadsTest {
         private Application() {}
 
         public static void main(String[] args) throws Exception {
-            Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
-            Object factory = Class.forName("java.lang.Thread$Builder")
-                    .getMethod("factory")
-                    .invoke(builder);
             CountDownLatch allBlocked = new CountDownLatch(KEYS);
             Set<Long> failed = ConcurrentHashMap.newKeySet();
             try (var processor = ExactlyOnceProcessor.builder(args[0], "virtual")
-                    .threadFactory((ThreadFactory) factory)
+                    .threadFactory(Thread.ofVirtual().factory())
                     .parallelism(KEYS)
                     .on(IN, (record, outputs) -> {
                         // The latch opens only if each blocked transform frees the carrier thread.
                         allBlocked.countDown();
                         allBlocked.await();
-                        Object virtual = Thread.class.getMethod("isVirtual").invoke(Thread.currentThread());
+                        boolean virtual = Thread.currentThread().isVirtual();
                         outputs.send(OUT, record.key(), record.value() + " virtual=" + virtual);
                         if (record.offset() % 70 == 0 && failed.add(record.offset())) {
                             throw new IllegalStateException("fails once");

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.loop;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -81,11 +82,13 @@ class LoopFaultsTest extends LoopFixture {
         var loop = loop();
         copy(loop, 0, 3);
         FaultRule commit = cluster.faults().on(ApiKey.END_TXN).once().holdAnswer();
-        CompletableFuture<Void> restart = CompletableFuture.runAsync(() -> {
-            commit.awaitHit();
-            cluster.stopNode(0);
-            cluster.startNode(0);
-        });
+        CompletableFuture<Void> restart = CompletableFuture.runAsync(
+                () -> {
+                    commit.awaitHit();
+                    cluster.stopNode(0);
+                    cluster.startNode(0);
+                },
+                OWN_THREAD);
 
         produce(3, 6);
         runUntil(loop, COPY, restart::isDone);

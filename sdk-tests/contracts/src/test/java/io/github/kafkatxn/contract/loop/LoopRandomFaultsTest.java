@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.loop;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -62,7 +63,7 @@ class LoopRandomFaultsTest extends LoopFixture {
                             run(builder);
                         }
                     },
-                    task -> new Thread(task).start());
+                    OWN_THREAD);
         }
 
         private void run(LoopBuilder<String, String> builder) {

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.loop;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -180,7 +181,8 @@ class LoopUsageTest extends LoopFixture {
 
         produce(1, 2);
         TxnResult<Committed> result = loop.transact(FOR_EVER, (records, outputs) -> {
-            assertThat(CompletableFuture.runAsync(() -> outputs.send(output))).failsWithin(Duration.ofMinutes(1));
+            assertThat(CompletableFuture.runAsync(() -> outputs.send(output), OWN_THREAD))
+                    .failsWithin(Duration.ofMinutes(1));
             assertThatThrownBy(() -> loop.transact(POLL, COPY)).hasMessageContaining("Another call");
             assertThatThrownBy(loop::close).hasMessageContaining("cannot close");
         });
@@ -351,12 +353,12 @@ class LoopUsageTest extends LoopFixture {
         var loop = loop();
         copy(loop, 0, 1);
 
-        var waiting = CompletableFuture.supplyAsync(() -> loop.transact(FOR_EVER, COPY));
+        var waiting = CompletableFuture.supplyAsync(() -> loop.transact(FOR_EVER, COPY), OWN_THREAD);
         loop.wakeup();
         assertThat(waiting.join().orElseThrow().inputs()).isZero();
 
         cluster.requests().clear();
-        waiting = CompletableFuture.supplyAsync(() -> loop.transact(FOR_EVER, COPY));
+        waiting = CompletableFuture.supplyAsync(() -> loop.transact(FOR_EVER, COPY), OWN_THREAD);
         cluster.requests().on(ApiKey.FETCH).await(3);
         loop.close();
 
@@ -375,7 +377,7 @@ class LoopUsageTest extends LoopFixture {
         FaultRule init =
                 cluster.faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().dropBeforeHandling();
 
-        var waiting = CompletableFuture.supplyAsync(() -> loop.transact(FOR_EVER, COPY));
+        var waiting = CompletableFuture.supplyAsync(() -> loop.transact(FOR_EVER, COPY), OWN_THREAD);
         init.awaitHit();
         loop.wakeup();
 

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.processor;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -63,7 +64,8 @@ abstract class ProcessorUsageContract extends ProcessorFixture {
 
         start(settings(topics, newestProtocol()).on(topics.input(), (record, outputs) -> {
             if (record.offset() == 4) {
-                CompletableFuture.runAsync(() -> outputs.send(topics.output(), record.key(), record.value()))
+                CompletableFuture.runAsync(
+                                () -> outputs.send(topics.output(), record.key(), record.value()), OWN_THREAD)
                         .exceptionally(thrown -> null)
                         .join();
             } else {
@@ -90,7 +92,8 @@ abstract class ProcessorUsageContract extends ProcessorFixture {
                 }));
         awaitLagZero(topics);
         Outputs late = Optional.ofNullable(lastOutputs.get()).orElseThrow();
-        CompletableFuture<Void> used = CompletableFuture.runAsync(() -> late.send(topics.output(), "key", "late"));
+        CompletableFuture<Void> used =
+                CompletableFuture.runAsync(() -> late.send(topics.output(), "key", "late"), OWN_THREAD);
 
         assertThat(used)
                 .failsWithin(Duration.ofSeconds(60))
@@ -116,10 +119,12 @@ abstract class ProcessorUsageContract extends ProcessorFixture {
         Processor processor = start(settings(topics, newestProtocol()).on(topics.input(), (record, outputs) -> {
             outputs.send(topics.output(), record.key(), record.value());
             if (record.offset() == 0) {
-                late.set(CompletableFuture.runAsync(() -> {
-                            await(returned);
-                            outputs.send(topics.output(), record.key(), "late");
-                        })
+                late.set(CompletableFuture.runAsync(
+                                () -> {
+                                    await(returned);
+                                    outputs.send(topics.output(), record.key(), "late");
+                                },
+                                OWN_THREAD)
                         .whenComplete((nothing, thrown) -> rejected.countDown()));
             } else {
                 returned.countDown();

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.failure;
 import static io.github.kafkatxn.contract.support.Calls.fetchMetadata;
@@ -78,7 +79,7 @@ abstract class CallbackContract extends ProducerFixture {
         Callback callback = (metadata, exception) -> exceptions.add(exception);
 
         Throwable ofOtherThread = CompletableFuture.supplyAsync(
-                        () -> failure(transaction.send(new ProducerRecord<>(out, "a"), callback)))
+                        () -> failure(transaction.send(new ProducerRecord<>(out, "a"), callback)), OWN_THREAD)
                 .join()
                 .orElseThrow();
         assertThat(exceptions).containsExactly((Exception) ofOtherThread);

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.retry;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
@@ -68,7 +69,7 @@ class CheckpointRulesTest extends ProducerFixture {
     @Test
     void anImportLearnsThatAWatchdogHasRecreatedItsProducer() {
         commit("0", "1").orElseThrow();
-        CompletableFuture.runAsync(() -> recreate(producer)).join();
+        CompletableFuture.runAsync(() -> recreate(producer), OWN_THREAD).join();
 
         assertThat(error(producer.beginTransaction()).nextStep()).contains("call recreate()", "lastCheckpoint");
 
@@ -79,7 +80,7 @@ class CheckpointRulesTest extends ProducerFixture {
 
     @Test
     void anImportMayLeaveRecreateToAnotherThread() {
-        CompletableFuture.runAsync(() -> recreate(producer)).join();
+        CompletableFuture.runAsync(() -> recreate(producer), OWN_THREAD).join();
 
         commit(last().orElseThrow(), "1").orElseThrow();
 

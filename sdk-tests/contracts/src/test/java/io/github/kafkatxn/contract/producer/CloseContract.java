@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.groupMetadata;
 import static io.github.kafkatxn.contract.support.Calls.rejection;
@@ -106,7 +107,7 @@ abstract class CloseContract extends ProducerFixture {
         TransactionalProducer<String, String> producer = ready(settings());
         Transaction<String, String> transaction = beginWithRecord(producer, out, "a");
 
-        CompletableFuture.runAsync(producer::close)
+        CompletableFuture.runAsync(producer::close, OWN_THREAD)
                 .orTimeout(60, TimeUnit.SECONDS)
                 .join();
 
@@ -134,7 +135,7 @@ abstract class CloseContract extends ProducerFixture {
         try (Pause pause = pauseBrokers()) {
             closed = whileThisThreadWaitsIn("commitTransaction", () -> {
                 CompletableFuture<TxnResult<Duration>> closing =
-                        CompletableFuture.supplyAsync(() -> producer.close(LONG));
+                        CompletableFuture.supplyAsync(() -> producer.close(LONG), OWN_THREAD);
                 eventually("a closed producer")
                         .until(() ->
                                 error(producer.beginTransaction()).message().contains("closed"));
@@ -162,7 +163,7 @@ abstract class CloseContract extends ProducerFixture {
         TxnError commit;
         try (Pause pause = pauseBrokers()) {
             closed = whileThisThreadWaitsIn(
-                    "commitTransaction", () -> CompletableFuture.supplyAsync(() -> producer.close(SHORT)));
+                    "commitTransaction", () -> CompletableFuture.supplyAsync(() -> producer.close(SHORT), OWN_THREAD));
             commit = error(transaction.commit());
             closed.orTimeout(60, TimeUnit.SECONDS).join();
             pause.resume();
@@ -211,8 +212,8 @@ abstract class CloseContract extends ProducerFixture {
         TxnError commit;
         try (Pause pause = pauseBrokers()) {
             var sent = transaction.send(new ProducerRecord<>(out, "b"));
-            CompletableFuture<TxnResult<Duration>> closed =
-                    whileThisThreadWaitsIn("flush", () -> CompletableFuture.supplyAsync(() -> producer.close(SHORT)));
+            CompletableFuture<TxnResult<Duration>> closed = whileThisThreadWaitsIn(
+                    "flush", () -> CompletableFuture.supplyAsync(() -> producer.close(SHORT), OWN_THREAD));
             commit = error(transaction.commit());
             closed.orTimeout(60, TimeUnit.SECONDS).join();
             assertThat(sent).isDone();
@@ -240,7 +241,8 @@ abstract class CloseContract extends ProducerFixture {
         TxnError unanswered;
         try (Pause pause = pauseBrokers()) {
             CompletableFuture<TxnResult<Duration>> closed = whileThisThreadWaitsIn(
-                    "sendOffsetsToTransaction", () -> CompletableFuture.supplyAsync(() -> producer.close(SHORT)));
+                    "sendOffsetsToTransaction",
+                    () -> CompletableFuture.supplyAsync(() -> producer.close(SHORT), OWN_THREAD));
             unanswered = error(transaction.sendOffsetsToTransaction(offsets, groupMetadata("g", -1, "")));
             closed.orTimeout(60, TimeUnit.SECONDS).join();
             pause.resume();

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.contract.support.ProducerFixture;
@@ -48,10 +49,12 @@ abstract class CloseRaceContract extends ProducerFixture {
                     ready(settings().transactionTimeout(Duration.ofSeconds(10)).listener(transactions));
             long delay = random.nextLong(TimeUnit.MILLISECONDS.toNanos(60));
 
-            CompletableFuture<TxnResult<Duration>> closed = CompletableFuture.supplyAsync(() -> {
-                spin(delay);
-                return producer.close(Duration.ofSeconds(30));
-            });
+            CompletableFuture<TxnResult<Duration>> closed = CompletableFuture.supplyAsync(
+                    () -> {
+                        spin(delay);
+                        return producer.close(Duration.ofSeconds(30));
+                    },
+                    OWN_THREAD);
             commitUntilClosed(producer, out, "round " + round, committed, inDoubt);
 
             assertThat(closed.orTimeout(60, TimeUnit.SECONDS).join().orElseThrow())
@@ -82,7 +85,7 @@ abstract class CloseRaceContract extends ProducerFixture {
             @Override
             public void onBegin(String transactionalId) {
                 CompletableFuture.runAsync(
-                                () -> Objects.requireNonNull(created.get()).close(Duration.ofSeconds(30)))
+                                () -> Objects.requireNonNull(created.get()).close(Duration.ofSeconds(30)), OWN_THREAD)
                         .orTimeout(60, TimeUnit.SECONDS)
                         .join();
             }

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.groupMetadata;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
@@ -34,7 +35,7 @@ class IncompleteTransactionsTest extends ProducerFixture {
         TransactionalProducer<String, String> producer = ready(settings());
         Transaction<String, String> transaction = producer.beginTransaction().orElseThrow();
         transaction.send(new ProducerRecord<>(out, "debit"));
-        CompletableFuture.runAsync(() -> transaction.send(new ProducerRecord<>(out, "credit")))
+        CompletableFuture.runAsync(() -> transaction.send(new ProducerRecord<>(out, "credit")), OWN_THREAD)
                 .join();
 
         assertAllOrNothing(transaction, out);
@@ -62,7 +63,8 @@ class IncompleteTransactionsTest extends ProducerFixture {
         String out = topic("out");
         Transaction<String, String> transaction = beginWithRecord(ready(settings()), out, "debit");
         var offsets = Map.of(new TopicPartition(topic("in"), 0), new OffsetAndMetadata(1));
-        CompletableFuture.runAsync(() -> transaction.sendOffsetsToTransaction(offsets, groupMetadata("bank", -1, "")))
+        CompletableFuture.runAsync(
+                        () -> transaction.sendOffsetsToTransaction(offsets, groupMetadata("bank", -1, "")), OWN_THREAD)
                 .join();
 
         assertThat(error(transaction.commit()).message()).contains("does not own", "Next: abort the transaction");

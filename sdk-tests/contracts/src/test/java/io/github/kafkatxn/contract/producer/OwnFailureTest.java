@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -119,11 +120,13 @@ class OwnFailureTest extends ProducerFixture {
     void anotherThreadCanFailTheTransactionUntilTheCommitIsSent(ApiKey awaited) {
         FaultRule held = cluster().faults().on(awaited).holdAnswer();
         try (var transaction = producer.beginTransaction().orElseThrow()) {
-            var watchdog = CompletableFuture.runAsync(() -> {
-                held.awaitHit();
-                transaction.fail(ownFailure);
-                held.release();
-            });
+            var watchdog = CompletableFuture.runAsync(
+                    () -> {
+                        held.awaitHit();
+                        transaction.fail(ownFailure);
+                        held.release();
+                    },
+                    OWN_THREAD);
             var unused = transaction.send(new ProducerRecord<>(out, "a"));
 
             assertThat(transaction.commit().isSuccess()).isEqualTo(awaited == ApiKey.END_TXN);

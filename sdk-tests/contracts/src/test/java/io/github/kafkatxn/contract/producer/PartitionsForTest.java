@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.createProducer;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.failure;
@@ -40,7 +41,8 @@ class PartitionsForTest {
             Transaction<String, String> transaction =
                     producer.beginTransaction().orElseThrow();
 
-            List<PartitionInfo> partitions = CompletableFuture.supplyAsync(() -> producer.partitionsFor("out"))
+            List<PartitionInfo> partitions = CompletableFuture.supplyAsync(
+                            () -> producer.partitionsFor("out"), OWN_THREAD)
                     .join()
                     .orElseThrow();
 

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
@@ -154,11 +155,14 @@ class ProducerResultsTest extends ProducerFixture {
         Transaction<String, String> transaction = withRecord(ready(defaults()), out);
         FaultRule held = cluster().faults().on(ApiKey.END_TXN).everyTime().holdAnswer();
         try (CapturedLog log = new CapturedLog()) {
-            CompletableFuture<Void> late = CompletableFuture.runAsync(() -> {
-                held.awaitHit();
-                assertThat(transaction.send(new ProducerRecord<>(out, "late"))).isDone();
-                held.remove();
-            });
+            CompletableFuture<Void> late = CompletableFuture.runAsync(
+                    () -> {
+                        held.awaitHit();
+                        assertThat(transaction.send(new ProducerRecord<>(out, "late")))
+                                .isDone();
+                        held.remove();
+                    },
+                    OWN_THREAD);
 
             transaction.commit().orElseThrow();
 

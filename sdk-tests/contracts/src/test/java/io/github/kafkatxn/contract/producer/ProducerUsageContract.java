@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.groupMetadata;
 import static io.github.kafkatxn.contract.support.Calls.rejection;
@@ -81,8 +82,8 @@ abstract class ProducerUsageContract extends ProducerFixture {
         TransactionalProducer<String, String> producer = ready(settings());
         Transaction<String, String> transaction = beginWithRecord(producer, out, "a");
 
-        for (TxnError error :
-                CompletableFuture.supplyAsync(() -> everyCall(transaction, out)).join()) {
+        for (TxnError error : CompletableFuture.supplyAsync(() -> everyCall(transaction, out), OWN_THREAD)
+                .join()) {
             assertThat(error.action()).isEqualTo(Action.STOP);
             assertThat(error.message()).contains(Thread.currentThread().getName(), "does not own");
         }

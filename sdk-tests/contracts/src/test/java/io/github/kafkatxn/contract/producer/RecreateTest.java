@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.retry;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
@@ -66,7 +67,7 @@ class RecreateTest extends ProducerFixture {
     @Test
     void aWatchdogMayCloseTheProducerDirectlyAfterRecreate() {
         var producer = recreate(ready(settings()));
-        CompletableFuture.runAsync(producer::close).join();
+        CompletableFuture.runAsync(producer::close, OWN_THREAD).join();
 
         assertThat(producer.beginTransaction().action()).contains(Action.RECREATE);
         assertCanCommit(recreate(producer));
@@ -76,7 +77,7 @@ class RecreateTest extends ProducerFixture {
     void whileAWatchdogRecreatesTheOwnerIsNotStopped() {
         var producer = ready(settings());
         var init = cluster().faults().on(ApiKey.INIT_PRODUCER_ID).hold();
-        var watchdog = CompletableFuture.supplyAsync(producer::recreate);
+        var watchdog = CompletableFuture.supplyAsync(producer::recreate, OWN_THREAD);
         init.awaitHit();
 
         assertThat(producer.beginTransaction().action()).contains(Action.RECREATE);
@@ -90,7 +91,7 @@ class RecreateTest extends ProducerFixture {
     void aCloseDuringRecreateClosesTheNewClientAndTheCallCanBeRepeated() {
         var producer = ready(settings());
         var init = cluster().faults().on(ApiKey.INIT_PRODUCER_ID).hold();
-        var recreated = CompletableFuture.supplyAsync(producer::recreate);
+        var recreated = CompletableFuture.supplyAsync(producer::recreate, OWN_THREAD);
         init.awaitHit();
 
         var unused = producer.close(Duration.ofSeconds(1));
@@ -114,7 +115,7 @@ class RecreateTest extends ProducerFixture {
                     }
                 }));
         retry(producer::init).orElseThrow();
-        var recreated = CompletableFuture.supplyAsync(producer::recreate);
+        var recreated = CompletableFuture.supplyAsync(producer::recreate, OWN_THREAD);
         closing.join();
 
         var unused = producer.close(Duration.ofMillis(1));
@@ -131,10 +132,10 @@ class RecreateTest extends ProducerFixture {
         cluster().faults().on(ApiKey.END_TXN).answerWith(Errors.PRODUCER_FENCED);
         var unused = transaction.commit();
 
-        CompletableFuture.runAsync(() -> recreate(producer)).join();
+        CompletableFuture.runAsync(() -> recreate(producer), OWN_THREAD).join();
 
         assertThat(error(producer.beginTransaction()).description()).contains("has ignored");
-        CompletableFuture.runAsync(() -> recreate(producer)).join();
+        CompletableFuture.runAsync(() -> recreate(producer), OWN_THREAD).join();
         assertCanCommit(producer);
     }
 

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.promise;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
@@ -27,7 +28,7 @@ class ScaleOutTest extends PromiseFixture {
     @Timeout(240)
     void noHealthyMemberIsExpelled() {
         var runs = ApplicationKind.exceptPoll().stream()
-                .map(kind -> CompletableFuture.runAsync(() -> scaleOut(kind), task -> new Thread(task).start()))
+                .map(kind -> CompletableFuture.runAsync(() -> scaleOut(kind), OWN_THREAD))
                 .toList();
 
         assertAll(runs.stream().map(run -> run::join));

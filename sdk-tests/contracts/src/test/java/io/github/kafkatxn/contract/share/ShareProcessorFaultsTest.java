@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @OnCluster(value = REFERENCE, shareVersion = 3)
 class ShareProcessorFaultsTest extends ShareFaultsFixture {
     /** The partition whose leader moves or stops. */
-    private enum Role {
+    enum Role {
         SHARE_PARTITION,
         SHARE_STATE,
         TRANSACTION,

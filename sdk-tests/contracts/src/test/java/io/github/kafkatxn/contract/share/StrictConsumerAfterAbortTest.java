@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.share;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.retry;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
@@ -94,11 +95,13 @@ class StrictConsumerAfterAbortTest extends StrictConsumerFixture {
     @Test
     void anotherThreadMayRepeatTheOutputsOnlyWithTheSameSet() {
         var taken = acceptAndTake(jobs);
-        CompletableFuture.runAsync(() -> {
-                    begin().close();
-                    assertRefused(commit(jobs, take()), "offsets 0 to 9");
-                    commit(jobs, taken).orElseThrow();
-                })
+        CompletableFuture.runAsync(
+                        () -> {
+                            begin().close();
+                            assertRefused(commit(jobs, take()), "offsets 0 to 9");
+                            commit(jobs, taken).orElseThrow();
+                        },
+                        OWN_THREAD)
                 .join();
 
         commitReport().orElseThrow();

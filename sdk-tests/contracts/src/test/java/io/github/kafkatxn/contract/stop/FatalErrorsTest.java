@@ -314,7 +314,7 @@ class FatalErrorsTest extends ProcessorFixture {
         }
     }
 
-    private abstract static class Reporter implements MetricsReporter {
+    abstract static class Reporter implements MetricsReporter {
         @Override
         public void init(List<KafkaMetric> metrics) {}
 

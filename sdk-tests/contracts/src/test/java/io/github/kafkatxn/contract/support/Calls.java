@@ -13,6 +13,7 @@ import io.github.kafkatxn.result.TxnResult;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -25,6 +26,10 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Helpers for calls of the SDK and their results. */
 public final class Calls {
+    /** For a task that blocks. On two cores, the common pool has only one thread. */
+    public static final Executor OWN_THREAD =
+            task -> Thread.ofPlatform().daemon().start(task);
+
     private Calls() {}
 
     public static ConsumerGroupMetadata groupMetadata(String group, int generation, String memberId) {
@@ -109,7 +114,7 @@ public final class Calls {
     public static <T> CompletableFuture<T> whileThisThreadWaitsIn(String method, Supplier<CompletableFuture<T>> then) {
         Thread owner = Thread.currentThread();
         return CompletableFuture.runAsync(
-                        () -> eventually("a thread in " + method).until(() -> isWaitingIn(owner, method)))
+                        () -> eventually("a thread in " + method).until(() -> isWaitingIn(owner, method)), OWN_THREAD)
                 .thenCompose(waiting -> then.get());
     }
 }

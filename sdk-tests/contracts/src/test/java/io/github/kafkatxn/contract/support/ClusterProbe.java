@@ -134,6 +134,7 @@ public final class ClusterProbe implements AutoCloseable {
      *
      * @return all records, ordered by partition and offset
      */
+    @SuppressWarnings("MixedMutabilityReturnType") // Callers only read the result.
     public List<ConsumerRecord<String, String>> committedRecords(String topic) {
         if (logEnd(topic) == 0) {
             return List.of();

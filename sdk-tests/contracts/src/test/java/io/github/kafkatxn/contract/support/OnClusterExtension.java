@@ -61,7 +61,7 @@ final class OnClusterExtension implements BeforeAllCallback {
     /** JUnit closes the cluster after the last test of the owner. */
     private static KafkaTarget startOnce(ExtensionContext owner, Supplier<KafkaTarget> start) {
         return owner.getStore(Namespace.create(OnClusterExtension.class))
-                .getOrComputeIfAbsent(owner.getUniqueId(), id -> start.get(), KafkaTarget.class);
+                .computeIfAbsent(owner.getUniqueId(), id -> start.get(), KafkaTarget.class);
     }
 
     private static KafkaTarget fieldOf(Object test) throws IllegalAccessException {

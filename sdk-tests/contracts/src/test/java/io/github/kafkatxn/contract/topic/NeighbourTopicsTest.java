@@ -145,7 +145,7 @@ class NeighbourTopicsTest extends ProcessorFixture {
     private static Duration cpuTimeOfLanes() {
         return Duration.ofNanos(Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().startsWith("kafka-txn-lane"))
-                .map(thread -> ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId()))
+                .map(thread -> ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.threadId()))
                 .reduce(Long::sum)
                 .orElseThrow());
     }

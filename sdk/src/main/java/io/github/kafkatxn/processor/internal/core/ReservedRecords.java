@@ -56,6 +56,7 @@ final class ReservedRecords {
      * a transform has ended. If that transform has failed, the {@link DeadLetterGuard} may now need a success as
      * evidence that there is no outage, before it allows more dead letters. A record that was held back can provide it.
      */
+    @SuppressWarnings("MixedMutabilityReturnType") // Callers only read the result.
     List<PartitionQueue> reconsider() {
         if (keeping.isEmpty()) {
             return List.of();

@@ -87,6 +87,7 @@ final class Suspects {
      *     needs no database could succeed during an outage, and turn all waiting records into dead letters
      * @return the records about which there is new evidence
      */
+    @SuppressWarnings("MixedMutabilityReturnType") // Callers only read the result.
     List<BufferedRecord> succeeded(long startedAt, long vouches) {
         lastSuccessStart = Math.max(lastSuccessStart, startedAt);
         if (open.isEmpty()) {

@@ -158,6 +158,7 @@ final class AcquiredRecords {
     }
 
     /** Holds back the records with few deliveries left. Returns those that the workers can process together. */
+    @SuppressWarnings("MixedMutabilityReturnType") // Callers only read the result.
     List<BufferedRecord> sortByDeliveries(List<BufferedRecord> records) {
         long now = lane.now();
         OptionalInt limit = check.group().deliveryLimit();

@@ -59,6 +59,7 @@ final class Acquisitions {
         received(new RecordPosition(topic, partition, offset), null);
     }
 
+    @SuppressWarnings("ReferenceEquality") // It must be the same object.
     private void received(RecordPosition position, @Nullable ConsumerRecord<?, ?> record) {
         Acquisition acquisition = watched.remove(position);
         ConsumerRecord<?, ?> earlier = acquisition == null ? null : acquisition.get();

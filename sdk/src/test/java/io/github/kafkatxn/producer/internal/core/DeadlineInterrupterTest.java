@@ -54,6 +54,52 @@ class DeadlineInterrupterTest {
         }
     }
 
+    /** The watching thread allocates memory every few milliseconds, so it is often the first to meet a full heap. */
+    @Test
+    void interruptsACallAfterTheWatchdogHasMetAnError() throws InterruptedException {
+        var thrown = new CountDownLatch(1);
+        try (DeadlineInterrupter failing = DeadlineInterrupter.open();
+                DeadlineInterrupter interrupter = DeadlineInterrupter.open()) {
+            new Thread() {
+                @Override
+                public void run() {
+                    failing.arm(System.nanoTime());
+                }
+
+                @Override
+                public void interrupt() {
+                    thrown.countDown();
+                    throw new OutOfMemoryError("Java heap space");
+                }
+            }.start();
+            thrown.await();
+
+            interrupter.arm(System.nanoTime());
+
+            assertThat(waitForInterrupt()).isTrue();
+            assertThat(interrupter.disarm()).isEqualTo(Verdict.LATE);
+            failing.disarm();
+        }
+    }
+
+    /** For example after {@link ThreadGroup#interrupt()}. With the flag, the thread would use a whole processor. */
+    @Test
+    void theWatchdogRestsAgainAfterAnInterrupt() {
+        try (var _ = DeadlineInterrupter.open()) {
+            Thread watchdog = Thread.getAllStackTraces().keySet().stream()
+                    .filter(thread -> thread.getName().equals(WATCHDOG))
+                    .findAny()
+                    .orElseThrow();
+
+            watchdog.interrupt();
+
+            while (watchdog.isInterrupted()) {
+                Thread.onSpinWait();
+            }
+            awaitRest();
+        }
+    }
+
     /** A thread that waits with a timeout has another state. */
     private static void awaitRest() {
         long end = System.nanoTime() + Duration.ofSeconds(20).toNanos();
@@ -144,7 +190,8 @@ class DeadlineInterrupterTest {
         DeadlineInterrupter interrupter = DeadlineInterrupter.open();
         interrupter.arm(System.nanoTime() + Duration.ofHours(1).toNanos());
         // Thread.join() would throw if the interrupt arrived before the end of the other thread.
-        CompletableFuture.runAsync(interrupter::close).join();
+        CompletableFuture.runAsync(interrupter::close, Thread.ofPlatform().daemon()::start)
+                .join();
 
         assertThat(waitForInterrupt()).isTrue();
 

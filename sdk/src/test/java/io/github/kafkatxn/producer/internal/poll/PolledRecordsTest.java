@@ -27,7 +27,7 @@ class PolledRecordsTest {
     private final List<String> seen = new ArrayList<>();
     private final PolledRecords<String, String> records = polled(List.of("a", "b"), List.of("c"));
 
-    private interface Reader {
+    interface Reader {
         void read(ConsumerRecords<String, String> all, Consumer<ConsumerRecord<String, String>> each);
     }
 

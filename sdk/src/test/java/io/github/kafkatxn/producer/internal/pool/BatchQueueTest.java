@@ -57,7 +57,8 @@ class BatchQueueTest {
         queue.addAgain(batch("slow"));
         queue.take(Duration.ZERO);
         queue.addAgain(second);
-        var other = CompletableFuture.supplyAsync(() -> queue.take(Duration.ZERO));
+        var other = CompletableFuture.supplyAsync(
+                () -> queue.take(Duration.ZERO), Thread.ofPlatform().daemon()::start);
         try {
             queue.cannotConnect(
                     "pool", ErrorClassifier.classify(Operation.INIT, new TimeoutException(), Condition.NEW));

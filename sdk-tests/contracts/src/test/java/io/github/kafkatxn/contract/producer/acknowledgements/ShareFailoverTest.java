@@ -5,6 +5,7 @@ import static io.github.kafkatxn.cluster.ShareRecord.State.AVAILABLE;
 import static io.github.kafkatxn.contract.producer.acknowledgements.ShareCluster.GROUP;
 import static io.github.kafkatxn.contract.producer.acknowledgements.ShareCluster.ID;
 import static io.github.kafkatxn.contract.producer.acknowledgements.ShareCluster.IN;
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
@@ -219,10 +220,12 @@ class ShareFailoverTest {
             fixture.produce(IN, 2);
             GroupMember.Batch batch = member.pollRecords(2);
             FaultRule held = fixture.fault().holdAnswer();
-            CompletableFuture<Void> stopped = CompletableFuture.runAsync(() -> {
-                held.awaitHit();
-                fixture.cluster.stopNode(0);
-            });
+            CompletableFuture<Void> stopped = CompletableFuture.runAsync(
+                    () -> {
+                        held.awaitHit();
+                        fixture.cluster.stopNode(0);
+                    },
+                    OWN_THREAD);
             Transaction<String, String> transaction = fixture.beginWithOutputsOf(batch);
             Optional<TxnError> error = member.send(transaction, batch);
             stopped.join();
@@ -273,11 +276,13 @@ class ShareFailoverTest {
             GroupMember.Batch batch = member.pollRecords(1);
             FaultRule held = fixture.fault().hold();
             Thread owner = Thread.currentThread();
-            CompletableFuture<Void> interrupted = CompletableFuture.runAsync(() -> {
-                held.awaitHit();
-                owner.interrupt();
-                held.release();
-            });
+            CompletableFuture<Void> interrupted = CompletableFuture.runAsync(
+                    () -> {
+                        held.awaitHit();
+                        owner.interrupt();
+                        held.release();
+                    },
+                    OWN_THREAD);
             Transaction<String, String> transaction = fixture.begin();
             Optional<TxnError> error = member.send(transaction, batch);
             boolean flag = Thread.interrupted();
@@ -318,10 +323,12 @@ class ShareFailoverTest {
             fixture.produce(IN, 1);
             GroupMember.Batch batch = member.pollRecords(1);
             FaultRule held = fixture.fault().everyTime().hold();
-            CompletableFuture<Void> closed = CompletableFuture.runAsync(() -> {
-                held.awaitHit();
-                fixture.producer.close();
-            });
+            CompletableFuture<Void> closed = CompletableFuture.runAsync(
+                    () -> {
+                        held.awaitHit();
+                        fixture.producer.close();
+                    },
+                    OWN_THREAD);
             Optional<TxnError> error = member.send(fixture.begin(), batch);
             closed.join();
             held.remove();

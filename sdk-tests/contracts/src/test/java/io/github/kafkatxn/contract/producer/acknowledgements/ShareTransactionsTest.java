@@ -7,6 +7,7 @@ import static io.github.kafkatxn.contract.producer.acknowledgements.ShareCluster
 import static io.github.kafkatxn.contract.producer.acknowledgements.ShareCluster.IN;
 import static io.github.kafkatxn.contract.producer.acknowledgements.ShareCluster.IN_1;
 import static io.github.kafkatxn.contract.producer.acknowledgements.ShareCluster.IN_2;
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -272,10 +273,12 @@ class ShareTransactionsTest {
             GroupMember.Batch batch = member.pollRecords(3);
             ShareAcknowledgements all = member.mergeAcknowledgements(batch);
             FaultRule held = fixture.fault().everyTime().hold();
-            CompletableFuture<Void> released = CompletableFuture.runAsync(() -> {
-                held.awaitHits(3);
-                held.release();
-            });
+            CompletableFuture<Void> released = CompletableFuture.runAsync(
+                    () -> {
+                        held.awaitHits(3);
+                        held.release();
+                    },
+                    OWN_THREAD);
             Transaction<String, String> transaction = fixture.begin();
             transaction
                     .sendShareAcknowledgementsToTransaction(all, member.metadata())

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer.offsets;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -58,7 +59,7 @@ class BrokerConnectionsTest {
             nodes.forEach(node -> requestMetadata(connections, node));
             FaultRule held = cluster.faults().on(ApiKey.METADATA).hold();
             CompletableFuture<Void> waiting =
-                    CompletableFuture.runAsync(() -> requestMetadata(connections, nodes.get(0)));
+                    CompletableFuture.runAsync(() -> requestMetadata(connections, nodes.get(0)), OWN_THREAD);
             held.awaitHit();
             requestMetadata(connections, nodes.get(1));
 

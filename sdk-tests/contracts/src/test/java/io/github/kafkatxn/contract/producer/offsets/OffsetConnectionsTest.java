@@ -4,6 +4,7 @@ import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.IN;
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.OTHER;
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.send;
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.sendExpectingError;
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.retry;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -147,11 +148,13 @@ class OffsetConnectionsTest {
             fixture.commit(6, IN);
 
             FaultRule held = cluster.faults().on(ApiKey.TXN_OFFSET_COMMIT).hold();
-            CompletableFuture<Void> moved = CompletableFuture.runAsync(() -> {
-                held.awaitHit();
-                cluster.moveGroupCoordinator(OffsetsFixture.GROUP, (coordinator + 2) % 3);
-                held.release();
-            });
+            CompletableFuture<Void> moved = CompletableFuture.runAsync(
+                    () -> {
+                        held.awaitHit();
+                        cluster.moveGroupCoordinator(OffsetsFixture.GROUP, (coordinator + 2) % 3);
+                        held.release();
+                    },
+                    OWN_THREAD);
             fixture.commit(7, IN);
             moved.join();
         }
@@ -175,11 +178,13 @@ class OffsetConnectionsTest {
             fixture.commit(5, IN);
             FaultRule held = cluster.faults().on(ApiKey.TXN_OFFSET_COMMIT).hold();
             Thread owner = Thread.currentThread();
-            CompletableFuture<Void> interrupted = CompletableFuture.runAsync(() -> {
-                held.awaitHit();
-                owner.interrupt();
-                held.release();
-            });
+            CompletableFuture<Void> interrupted = CompletableFuture.runAsync(
+                    () -> {
+                        held.awaitHit();
+                        owner.interrupt();
+                        held.release();
+                    },
+                    OWN_THREAD);
             Transaction<String, String> transaction = fixture.begin();
             TxnResult<?> result = send(transaction, IN);
             boolean flag = Thread.interrupted();
@@ -215,10 +220,12 @@ class OffsetConnectionsTest {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofMinutes(10), longLimit)) {
             fixture.commit(5, IN);
             FaultRule held = cluster.faults().on(ApiKey.TXN_OFFSET_COMMIT).hold();
-            CompletableFuture<Void> closed = CompletableFuture.runAsync(() -> {
-                held.awaitHit();
-                fixture.producer.close();
-            });
+            CompletableFuture<Void> closed = CompletableFuture.runAsync(
+                    () -> {
+                        held.awaitHit();
+                        fixture.producer.close();
+                    },
+                    OWN_THREAD);
             TxnError error = sendExpectingError(fixture.begin(), IN);
             closed.join();
 

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer.offsets;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.retry;
 import static io.github.kafkatxn.contract.support.ClusterProbe.awaitMarkers;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -209,11 +210,13 @@ final class OffsetsFixture implements AutoCloseable {
                 .topic(partitions[0].topic())
                 .everyTime()
                 .answerWith(Errors.CONCURRENT_TRANSACTIONS);
-        CompletableFuture<Void> actionEnded = CompletableFuture.runAsync(() -> {
-            busy.awaitHits(2);
-            action.run();
-            busy.remove();
-        });
+        CompletableFuture<Void> actionEnded = CompletableFuture.runAsync(
+                () -> {
+                    busy.awaitHits(2);
+                    action.run();
+                    busy.remove();
+                },
+                OWN_THREAD);
         TxnError error = sendExpectingError(transaction, partitions);
         actionEnded.join();
         return error;

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.contract.producer.offsets;
 
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.IN;
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -46,10 +47,12 @@ class OldOffsetAnswerTest {
             fixture.commit(3, IN);
             consumer.assign(List.of(IN));
             FaultRule slow = kafka.faults().on(ApiKey.OFFSET_FETCH).holdAnswer();
-            var wakeup = CompletableFuture.runAsync(() -> {
-                slow.awaitHit();
-                consumer.wakeup();
-            });
+            var wakeup = CompletableFuture.runAsync(
+                    () -> {
+                        slow.awaitHit();
+                        consumer.wakeup();
+                    },
+                    OWN_THREAD);
             assertThatThrownBy(() -> consumer.committed(Set.of(IN), Duration.ofMinutes(1)))
                     .isInstanceOf(WakeupException.class);
             wakeup.join();

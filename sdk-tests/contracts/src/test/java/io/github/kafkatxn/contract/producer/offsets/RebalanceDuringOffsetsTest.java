@@ -3,6 +3,7 @@ package io.github.kafkatxn.contract.producer.offsets;
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.IN;
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.IN_1;
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.offsets;
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
@@ -162,10 +163,12 @@ class RebalanceDuringOffsetsTest {
         try (OffsetsFixture fixture = new OffsetsFixture(cluster, Duration.ofSeconds(30))) {
             FaultRule rejected = cluster.faults().on(ApiKey.TXN_OFFSET_COMMIT).answerWith(Errors.ILLEGAL_GENERATION);
             Transaction<String, String> transaction = fixture.begin();
-            CompletableFuture<Void> closed = CompletableFuture.runAsync(() -> {
-                rejected.awaitHit();
-                fixture.producer.close();
-            });
+            CompletableFuture<Void> closed = CompletableFuture.runAsync(
+                    () -> {
+                        rejected.awaitHit();
+                        fixture.producer.close();
+                    },
+                    OWN_THREAD);
 
             TxnError error = transaction
                     .sendOffsetsToTransaction(offsets(5, IN), () -> Optional.of(OffsetsFixture.group()), Map.of())

@@ -4,6 +4,7 @@ import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.IN;
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.OTHER;
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.offsets;
 import static io.github.kafkatxn.contract.producer.offsets.OffsetsFixture.sendExpectingError;
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
@@ -217,18 +218,21 @@ class RecreatedTopicsTest {
     /** Before Apache Kafka 4.1, OffsetFetch has no topic ids either. */
     @Test
     @WithKafka(maxVersions = {"TXN_OFFSET_COMMIT:5", "OFFSET_FETCH:9"})
+    @SuppressWarnings("JUnitMethodInvoked") // It builds on that scenario.
     void aRecreatedTopicIsDetectedWithAMetadataRequest(ReferenceCluster cluster) {
         aRecreatedTopicIsDetectedAfterARequestByName(cluster);
     }
 
     @Test
     @WithKafka(maxVersions = "TXN_OFFSET_COMMIT:5")
+    @SuppressWarnings("JUnitMethodInvoked") // It builds on that scenario.
     void aTopicRecreatedAfterItsRecordsWereReadIsDetectedAfterARequestByName(ReferenceCluster cluster) {
         aTopicRecreatedAfterItsRecordsWereReadIsDetected(cluster);
     }
 
     @Test
     @WithKafka(maxVersions = "TXN_OFFSET_COMMIT:5")
+    @SuppressWarnings("JUnitMethodInvoked") // It builds on that scenario.
     void aTopicRecreatedBetweenTwoRequestsByNameIsDetected(ReferenceCluster cluster) {
         aTopicRecreatedBetweenTwoRequestsIsDetected(cluster);
     }
@@ -278,10 +282,12 @@ class RecreatedTopicsTest {
                     .clientId("producer-id")
                     .observe();
             Transaction<String, String> transaction = fixture.begin();
-            CompletableFuture<Void> created = CompletableFuture.runAsync(() -> {
-                requested.awaitHits(1);
-                fixture.createTopic("in", 2);
-            });
+            CompletableFuture<Void> created = CompletableFuture.runAsync(
+                    () -> {
+                        requested.awaitHits(1);
+                        fixture.createTopic("in", 2);
+                    },
+                    OWN_THREAD);
             TxnError error = sendExpectingError(transaction, IN);
             created.join();
 

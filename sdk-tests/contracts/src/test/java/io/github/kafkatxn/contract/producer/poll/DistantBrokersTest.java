@@ -1,6 +1,7 @@
 package io.github.kafkatxn.contract.producer.poll;
 
 import static io.github.kafkatxn.contract.producer.poll.Payer.pay;
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -39,11 +40,13 @@ class DistantBrokersTest extends PollFixture {
     void theOffsetsArriveWhileARecordIsUnanswered() {
         FaultRule record = kafka.faults().on(ApiKey.PRODUCE).topic("payments").holdAnswer();
         FaultRule offsets = kafka.faults().on(ApiKey.TXN_OFFSET_COMMIT).observe();
-        var released = CompletableFuture.runAsync(() -> {
-            record.awaitHit();
-            offsets.awaitHit();
-            record.release();
-        });
+        var released = CompletableFuture.runAsync(
+                () -> {
+                    record.awaitHit();
+                    offsets.awaitHit();
+                    record.release();
+                },
+                OWN_THREAD);
 
         payer.orderAndPay("d");
 

@@ -2,6 +2,7 @@ package io.github.kafkatxn.contract.producer.poll;
 
 import static io.github.kafkatxn.contract.producer.poll.Payer.ORDERS;
 import static io.github.kafkatxn.contract.producer.poll.Payer.pay;
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.retry;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -83,7 +84,7 @@ class PollResultsTest extends PollFixture {
     void aCommitThatAWatchdogHasFailedMustBeRead(boolean reads) {
         try (var transaction = payer.start("assign").begin()) {
             transaction.send(new ProducerRecord<>("payments", "from memory"));
-            CompletableFuture.runAsync(payer::recreate).join();
+            CompletableFuture.runAsync(payer::recreate, OWN_THREAD).join();
 
             var result = transaction.commit();
 
@@ -157,7 +158,7 @@ class PollResultsTest extends PollFixture {
             Thread nameless = new Thread(commit, "");
             nameless.start();
 
-            assertThat(error(commit.get()).message()).contains("thread #" + nameless.getId() + " does not own");
+            assertThat(error(commit.get()).message()).contains("thread #" + nameless.threadId() + " does not own");
         }
     }
 

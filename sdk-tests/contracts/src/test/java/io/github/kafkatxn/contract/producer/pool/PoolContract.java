@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer.pool;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -142,7 +143,7 @@ public abstract class PoolContract extends ProducerFixture {
         BatchResult outer = pool.run(LONG, batch -> {
             batch.send(new ProducerRecord<>(out, "outer"));
             assertThat(send(pool, LONG, out, "inner")).isInstanceOf(Committed.class);
-            assertThat(CompletableFuture.supplyAsync(() -> send(pool, LONG, out, "other"))
+            assertThat(CompletableFuture.supplyAsync(() -> send(pool, LONG, out, "other"), OWN_THREAD)
                             .join())
                     .isInstanceOf(Committed.class);
         });
@@ -171,7 +172,7 @@ public abstract class PoolContract extends ProducerFixture {
         assertThatIllegalStateException()
                 .isThrownBy(() -> pool.run(LONG, batch -> {
                     batch.send(new ProducerRecord<>(out, "a"));
-                    CompletableFuture.runAsync(() -> batch.send(new ProducerRecord<>(out, "b")))
+                    CompletableFuture.runAsync(() -> batch.send(new ProducerRecord<>(out, "b")), OWN_THREAD)
                             .exceptionally(ignored -> null)
                             .join();
                 }))
@@ -234,10 +235,12 @@ public abstract class PoolContract extends ProducerFixture {
         assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
         try (Pause pause = pauseBrokers()) {
             CountDownLatch started = new CountDownLatch(1);
-            CompletableFuture<BatchResult> running = CompletableFuture.supplyAsync(() -> pool.run(LONG, batch -> {
-                batch.send(new ProducerRecord<>(out, "b"));
-                started.countDown();
-            }));
+            CompletableFuture<BatchResult> running = CompletableFuture.supplyAsync(
+                    () -> pool.run(LONG, batch -> {
+                        batch.send(new ProducerRecord<>(out, "b"));
+                        started.countDown();
+                    }),
+                    OWN_THREAD);
             await(started);
             pool.close();
             assertThat(running).succeedsWithin(LONG).isInstanceOf(NotCommitted.class);
@@ -308,10 +311,12 @@ public abstract class PoolContract extends ProducerFixture {
     /** Interrupts this thread as soon as a response is held back. */
     private static CompletableFuture<Void> interruptAfterFirst(PendingResponses held) {
         Thread caller = Thread.currentThread();
-        return CompletableFuture.runAsync(() -> {
-            held.await();
-            caller.interrupt();
-        });
+        return CompletableFuture.runAsync(
+                () -> {
+                    held.await();
+                    caller.interrupt();
+                },
+                OWN_THREAD);
     }
 
     @Test
@@ -320,13 +325,15 @@ public abstract class PoolContract extends ProducerFixture {
         TransactionPool<String, String> pool = pool(1);
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch closing = new CountDownLatch(1);
-        CompletableFuture<BatchResult> running = CompletableFuture.supplyAsync(() -> pool.run(LONG, batch -> {
-            batch.send(new ProducerRecord<>(out, "a"));
-            started.countDown();
-            await(closing);
-        }));
+        CompletableFuture<BatchResult> running = CompletableFuture.supplyAsync(
+                () -> pool.run(LONG, batch -> {
+                    batch.send(new ProducerRecord<>(out, "a"));
+                    started.countDown();
+                    await(closing);
+                }),
+                OWN_THREAD);
         await(started);
-        CompletableFuture<Void> closed = CompletableFuture.runAsync(pool::close);
+        CompletableFuture<Void> closed = CompletableFuture.runAsync(pool::close, OWN_THREAD);
         eventually("a rejected call")
                 .untilAsserted(() -> assertThatIllegalStateException()
                         .isThrownBy(() -> pool.run(LONG, batch -> {}))

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer.pool;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -271,7 +272,8 @@ class PoolFailuresTest extends ProducerFixture {
             assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
             FaultRule lost =
                     onFirstProducer(ApiKey.END_TXN, clientId).everyTime().dropBeforeHandling();
-            CompletableFuture<BatchResult> call = CompletableFuture.supplyAsync(() -> send(pool, LONG, out, "b"));
+            CompletableFuture<BatchResult> call =
+                    CompletableFuture.supplyAsync(() -> send(pool, LONG, out, "b"), OWN_THREAD);
             lost.awaitHit();
             probe().awaitNoOpenTransaction(out);
             lost.remove();
@@ -290,14 +292,17 @@ class PoolFailuresTest extends ProducerFixture {
         try (TransactionPool<String, String> pool = pool(settings().property("client.id", clientId), 1)) {
             assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
             FaultRule slow = onFirstProducer(ApiKey.PRODUCE, clientId).once().holdAnswer();
-            CompletableFuture<BatchResult> call = CompletableFuture.supplyAsync(() -> send(pool, LONG, out, "b"));
+            CompletableFuture<BatchResult> call =
+                    CompletableFuture.supplyAsync(() -> send(pool, LONG, out, "b"), OWN_THREAD);
             slow.awaitHit();
-            CompletableFuture<Void> released = CompletableFuture.runAsync(() -> {
-                eventually("the start of the close")
-                        .untilAsserted(
-                                () -> assertThatIllegalStateException().isThrownBy(() -> pool.run(LONG, batch -> {})));
-                slow.release();
-            });
+            CompletableFuture<Void> released = CompletableFuture.runAsync(
+                    () -> {
+                        eventually("the start of the close")
+                                .untilAsserted(() -> assertThatIllegalStateException()
+                                        .isThrownBy(() -> pool.run(LONG, batch -> {})));
+                        slow.release();
+                    },
+                    OWN_THREAD);
             Thread.currentThread().interrupt();
             pool.close();
             assertThat(Thread.interrupted()).isTrue();
@@ -446,9 +451,10 @@ class PoolFailuresTest extends ProducerFixture {
         TransactionPool<String, String> pool = pool(settings, 1);
         assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
         FaultRule slow = onFirstProducer(ApiKey.PRODUCE, clientId).once().holdAnswer();
-        CompletableFuture<BatchResult> call = CompletableFuture.supplyAsync(() -> send(pool, LONG, out, "b"));
+        CompletableFuture<BatchResult> call =
+                CompletableFuture.supplyAsync(() -> send(pool, LONG, out, "b"), OWN_THREAD);
         slow.awaitHit();
-        CompletableFuture<Void> closed = CompletableFuture.runAsync(pool::close);
+        CompletableFuture<Void> closed = CompletableFuture.runAsync(pool::close, OWN_THREAD);
         eventually("the abort of the close")
                 .until(() -> closed.isDone()
                         || Thread.getAllStackTraces().keySet().stream()

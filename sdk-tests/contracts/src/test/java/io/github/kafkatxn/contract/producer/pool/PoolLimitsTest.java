@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer.pool;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 import static java.util.stream.Collectors.groupingBy;
@@ -227,7 +228,8 @@ class PoolLimitsTest extends ProducerFixture {
             assertThat(send(pool, LONG, out, "a")).isInstanceOf(Committed.class);
             FaultRule slow =
                     cluster().faults().on(ApiKey.PRODUCE).topic(out).everyTime().delayAnswer(Duration.ofMillis(100));
-            CompletableFuture<BatchResult> large = CompletableFuture.supplyAsync(() -> send(pool, LONG, out, values));
+            CompletableFuture<BatchResult> large =
+                    CompletableFuture.supplyAsync(() -> send(pool, LONG, out, values), OWN_THREAD);
             slow.awaitHit();
 
             assertThat(send(pool, LONG, out, "b")).isInstanceOf(Committed.class);

@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer.pool;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -227,7 +228,8 @@ class PoolResultsTest extends ProducerFixture {
     }
 
     private static List<BatchResult> twoCalls(TransactionPool<String, String> pool, Duration timeout, String topic) {
-        CompletableFuture<BatchResult> other = CompletableFuture.supplyAsync(() -> send(pool, timeout, topic, "a"));
+        CompletableFuture<BatchResult> other =
+                CompletableFuture.supplyAsync(() -> send(pool, timeout, topic, "a"), OWN_THREAD);
         return List.of(send(pool, timeout, topic, "b"), other.join());
     }
 

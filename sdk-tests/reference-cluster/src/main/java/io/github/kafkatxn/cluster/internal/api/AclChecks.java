@@ -18,6 +18,7 @@ final class AclChecks {
     private AclChecks() {}
 
     /** {@return the error if the caller may not list or change ACLs, else NONE} */
+    @SuppressWarnings("ReferenceEquality") // It must be the same object.
     static Errors check(NodeContext node, Rights rights, Call<?> call, AclOperation operation) {
         if (!rights.allows(call, operation, ResourceType.CLUSTER, Rights.CLUSTER_NAME)) {
             return Errors.CLUSTER_AUTHORIZATION_FAILED;

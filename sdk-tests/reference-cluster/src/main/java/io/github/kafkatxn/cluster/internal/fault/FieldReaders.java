@@ -261,6 +261,7 @@ final class FieldReaders {
                                 .forEach(part -> visitor.visit(null, topic.topicId(), part.partition()))));
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType") // Callers only read the result.
     private static Collection<String> coordinatorKeys(FindCoordinatorRequestData request, CoordinatorType type) {
         if (request.keyType() != type.id()) {
             return List.of();

@@ -10,6 +10,7 @@ final class IsolatedNodes {
 
     private record IsolatedNode(int node, Rule rule) {}
 
+    @SuppressWarnings("ReferenceEquality") // It must be the same object.
     Rule isolate(int node) {
         Rule rule = new Rule(
                 "node " + node + " is isolated",

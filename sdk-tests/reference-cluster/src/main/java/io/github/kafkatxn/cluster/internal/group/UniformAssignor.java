@@ -47,7 +47,7 @@ final class UniformAssignor implements Assignor {
             Map<String, MemberSubscription> members, Map<String, Set<AssignedPartition>> result) {
         List<String> mostLoadedFirst = new ArrayList<>(result.keySet());
         mostLoadedFirst.sort(
-                Comparator.comparing(id -> -partitionsOf(result, id).size()));
+                Comparator.comparingInt(id -> -partitionsOf(result, id).size()));
         for (String from : mostLoadedFirst) {
             for (AssignedPartition partition : List.copyOf(partitionsOf(result, from))) {
                 Optional<String> to = leastLoaded(partition, members, result);
@@ -71,7 +71,7 @@ final class UniformAssignor implements Assignor {
                 .filter(id -> Optional.ofNullable(members.get(id))
                         .filter(member -> member.topics().contains(partition.topicId()))
                         .isPresent())
-                .min(Comparator.comparing(id -> partitionsOf(result, id).size()));
+                .min(Comparator.comparingInt(id -> partitionsOf(result, id).size()));
     }
 
     private static Set<AssignedPartition> partitionsOf(Map<String, Set<AssignedPartition>> result, String id) {

@@ -48,7 +48,7 @@ class RandomDelaysTest {
         try (NioLoop loop = new NioLoop("delays", ClusterClock.system())) {
             loop.start();
             List<Integer> late = BlockingCall.call(loop, "the loop", () -> {
-                all.forEach(number -> delays.respond(loop, response, () -> unsent.remove(number)));
+                all.forEach(number -> delays.respond(loop, response, () -> unsent.remove(/* element */ number)));
                 return List.copyOf(unsent);
             });
             await().atMost(Duration.ofSeconds(60)).until(unsent::isEmpty);

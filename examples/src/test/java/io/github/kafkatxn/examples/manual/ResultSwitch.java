@@ -1,13 +1,19 @@
+package io.github.kafkatxn.examples.manual;
+
 import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.result.TxnResult;
-import io.github.kafkatxn.result.TxnResult.*;
+import io.github.kafkatxn.result.TxnResult.Abortable;
+import io.github.kafkatxn.result.TxnResult.ApplicationRecoverable;
+import io.github.kafkatxn.result.TxnResult.InvalidConfiguration;
+import io.github.kafkatxn.result.TxnResult.RefreshRetriable;
+import io.github.kafkatxn.result.TxnResult.Retriable;
+import io.github.kafkatxn.result.TxnResult.Success;
 
-/** The switch of the guide producer.md. ReadmeTest compiles it. */
+/** The switch of the guide producer.md. It compiles without a default. */
 class ResultSwitch {
     static String describe(TxnResult<TransactionStats> result) {
         return switch (result) {
-            case Success<TransactionStats> done ->
-                "committed " + done.value().records() + " records";
+            case Success<TransactionStats> done -> "committed " + done.value().records() + " records";
             case Retriable<TransactionStats> late ->
                 "no answer yet: " + late.failure().action();
             case RefreshRetriable<TransactionStats> moved ->
