@@ -1,0 +1,192 @@
+package io.github.kafkatxn.producer.internal.poll;
+
+import io.github.kafkatxn.internal.client.ConsumerState.Position;
+import io.github.kafkatxn.internal.commit.CommitProof;
+import io.github.kafkatxn.producer.internal.poll.UnreadableRecords.Unreadable;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes a consumer return the records of a failed transaction again, in two steps. {@link #putBack} seeks at once,
+ * without a request. Before the next poll, {@link #resume} compares with the offsets of the group. This class must not
+ * refer to the consumer, which the application may drop. Only the thread that polls uses it.
+ */
+final class ReturnAfterFailure {
+    private final PendingOffsets pending;
+    private final OffsetHistory history;
+    private final ConsumerPositions positions;
+    private final PolledTopics topics;
+    private final OffsetsBeforePolls before;
+    private final UnreadableRecords unreadable;
+    private final SeeksAfterFailure seeks;
+
+    /** Null unless the commit of the records is in doubt. */
+    private @Nullable CommitProof doubt;
+
+    /** How often the producer had replaced its client at the last poll. */
+    private int replacements;
+
+    ReturnAfterFailure(
+            PendingOffsets pending,
+            OffsetHistory history,
+            ConsumerPositions positions,
+            PolledTopics topics,
+            OffsetsBeforePolls before,
+            UnreadableRecords unreadable,
+            int replacements) {
+        this.pending = pending;
+        this.history = history;
+        this.positions = positions;
+        this.topics = topics;
+        this.before = before;
+        this.unreadable = unreadable;
+        this.replacements = replacements;
+        this.seeks = new SeeksAfterFailure(positions);
+    }
+
+    void putBack(Consumer<?, ?> consumer) {
+        noteUnreadableOfEnded(consumer);
+        boolean uncommitted = doubt == null
+                && !pending.lostPosition
+                && consumer.groupMetadata().equals(pending.member);
+        for (TopicPartition partition : consumer.assignment()) {
+            Long first = pending.firstOffsets.get(partition);
+            if (first == null) {
+                continue;
+            }
+            try {
+                if (pending.recreated.contains(partition.topic())) {
+                    consumer.seekToBeginning(Set.of(partition));
+                } else if (uncommitted) {
+                    consumer.seek(partition, first);
+                    positions.accept(partition, first, false);
+                } else {
+                    suspend(consumer, partition);
+                }
+                seeks.putBack(partition, startOf(partition, first), endOf(partition, first));
+            } catch (IllegalStateException lost) {
+                // With group.protocol=consumer, a partition can go at any time. The others still need their seek.
+            }
+        }
+    }
+
+    /** {@return the position before the transaction} Markers and aborted records can precede its first record. */
+    private long startOf(TopicPartition partition, long first) {
+        return positions.chosen().contains(partition)
+                ? first
+                : Math.min(first, before.offset(partition).orElse(first));
+    }
+
+    /** {@return the offset behind the records of the transaction, also behind an unreadable one} */
+    private long endOf(TopicPartition partition, long first) {
+        Unreadable last = unreadable.last();
+        if (last != null && last.partition().equals(partition)) {
+            return last.offset() + 1;
+        }
+        OffsetAndMetadata next = pending.nextOffsets.get(partition);
+        return next == null ? first : next.offset();
+    }
+
+    /**
+     * After a doubt or a rebalance, the records may be committed, so {@code commitSync()} must commit neither their
+     * start nor their end. It leaves out a position with a leader epoch until a poll has validated that epoch.
+     */
+    private void suspend(Consumer<?, ?> consumer, TopicPartition partition) {
+        OffsetAndMetadata next = pending.nextOffsets.get(partition);
+        if (next != null && next.leaderEpoch().isPresent() && positions.isAt(consumer, partition, next.offset())) {
+            consumer.seek(partition, next);
+            positions.accept(partition, next.offset(), true);
+        } else {
+            positions.accept(consumer, Set.of(partition));
+        }
+    }
+
+    private void noteUnreadableOfEnded(Consumer<?, ?> consumer) {
+        Unreadable last = unreadable.last();
+        if (last != null) {
+            Position position = positions.position(consumer, last.partition());
+            unreadable.transactionEnded(last, position);
+            pending.firstOffsets.merge(last.partition(), last.offset(), Math::min);
+            if (last.isSkippedBy(position)) {
+                seeks.forget(last.partition()); // This seek skips one record, and the earlier ones must come again.
+            }
+        }
+    }
+
+    /** @param replaced how often the producer has replaced its client */
+    void resume(Consumer<?, ?> consumer, int replaced) {
+        noteUnreadableOfEnded(consumer);
+        unreadable.forgetLast();
+        // Without a group, only the transactional id keeps another instance from committing these partitions.
+        boolean displaced = replaced != replacements
+                && !SeekBack.isMember(consumer.groupMetadata())
+                && consumer.subscription().isEmpty();
+        if (displaced || !pending.firstOffsets.isEmpty() || !pending.recreated.isEmpty()) {
+            seekBack(consumer, displaced);
+        }
+        replacements = replaced;
+        topics.forget(pending.recreated);
+        unreadable.recreated(pending.recreated);
+    }
+
+    private void seekBack(Consumer<?, ?> consumer, boolean displaced) {
+        Set<TopicPartition> partitions = new HashSet<>(consumer.assignment());
+        partitions.removeIf(each -> !needsSeek(consumer, each, displaced));
+        Map<TopicPartition, Long> polled = new HashMap<>(pending.firstOffsets);
+        polled.keySet().retainAll(partitions);
+        SeekBack seekBack = new SeekBack(consumer, history);
+        seekBack.dropOldAnswer(partitions);
+        Map<TopicPartition, OffsetAndMetadata> committed = seekBack.committed(partitions, doubt != null);
+        ConsumerGroupMetadata now = consumer.groupMetadata();
+        Set<TopicPartition> unchanged = new HashSet<>(partitions);
+        unchanged.removeIf(each -> pending.recreated.contains(each.topic())
+                || !(before.had(now, each, committed.get(each))
+                        || (doubt == null && before.hadMore(now, each, committed.get(each)))));
+        if (doubt != null && !polled.isEmpty()) {
+            seekBack.requireNoLostOffsets(doubt, committed, polled, topics.ids());
+            if (!unchanged.containsAll(polled.keySet())) {
+                unchanged.removeAll(polled.keySet()); // The transaction is committed, or another member has taken over.
+            } else if (polled.keySet().stream()
+                    .allMatch(each -> before.had(now, each, pending.nextOffsets.get(each)))) {
+                throw new MisplacedException(
+                        "cannot tell whether the transaction in doubt was committed: it has replayed from the offsets "
+                                + polled + " up to those that the group had before.",
+                        "look for the outputs of these records, and restart the application.");
+            }
+        }
+        if (displaced) {
+            // The other instance may have committed before this one first asked. Only a seek explains a difference.
+            unchanged.retainAll(positions.chosen());
+        }
+        before.committed(committed);
+        committed.keySet().removeAll(unchanged);
+        positions.accept(consumer, seekBack.seek(partitions, committed, polled, pending.recreated));
+        positions.atCommitted(committed.keySet());
+    }
+
+    private boolean needsSeek(Consumer<?, ?> consumer, TopicPartition partition, boolean displaced) {
+        if (pending.recreated.contains(partition.topic())) {
+            return true;
+        }
+        return pending.firstOffsets.containsKey(partition)
+                ? !seeks.hasLeft(consumer, partition)
+                : displaced && !positions.hasSought(consumer, partition);
+    }
+
+    void noteDoubt() {
+        doubt = SeekBack.newProof();
+    }
+
+    /** The records are committed, or the consumer returns them again. */
+    void forget() {
+        seeks.clear();
+        doubt = null;
+    }
+}
