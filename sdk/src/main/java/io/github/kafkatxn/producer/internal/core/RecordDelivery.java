@@ -1,0 +1,113 @@
+package io.github.kafkatxn.producer.internal.core;
+
+import io.github.kafkatxn.internal.client.ProducerInternals;
+import io.github.kafkatxn.internal.time.Deadline;
+import io.github.kafkatxn.result.ErrorClassifier.Condition;
+import io.github.kafkatxn.result.Operation;
+import io.github.kafkatxn.result.TxnError;
+import io.github.kafkatxn.result.internal.ErrorBuilder;
+import java.time.Duration;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** Waits until the brokers have the records of one transaction. Only the thread that began it may wait. */
+public final class RecordDelivery {
+    private static final Duration FUTILITY_CHECK = Duration.ofMillis(500);
+
+    private final ProducerCore<?, ?> core;
+    private final BareTransaction<?, ?> transaction;
+    private final TransactionEnd<?, ?> end;
+    private final FirstFailure failure;
+    private final double earlierSplits;
+
+    /** Null unless the timeouts of the producer are longer than usual. */
+    private @Nullable Duration usualWait;
+
+    private boolean flushed = true;
+
+    RecordDelivery(
+            ProducerCore<?, ?> core,
+            BareTransaction<?, ?> transaction,
+            TransactionEnd<?, ?> end,
+            FirstFailure failure) {
+        this.core = core;
+        this.transaction = transaction;
+        this.end = end;
+        this.failure = failure;
+        this.earlierSplits = core.splitBatches.getAsDouble();
+    }
+
+    /** The client receives a record, for which the next flush must wait. */
+    void expectRecord() {
+        flushed = false;
+    }
+
+    /** Waits until everything sent so far is delivered or has failed. */
+    @Nullable
+    TxnError flush(Deadline deadline) {
+        if (!flushed && !failure.isFinal()) {
+            FutileWait futile = beginWait(deadline);
+            RuntimeException late = flushClient(futile.usualEnd());
+            while (usualWait != null
+                    && late instanceof TimeoutException
+                    && !deadline.hasPassed()
+                    && isClientRunning()) {
+                if (futile.mustEnd()) {
+                    end.recordsAreStuck();
+                    return notDelivered(late, futile.usualEnd(), "");
+                }
+                late = flushClient(deadline.within(FUTILITY_CHECK));
+            }
+            if (late != null) {
+                return notDelivered(
+                        late, deadline, " (callTimeout; reference/settings.md explains how to increase it)");
+            }
+        }
+        return transaction.failure().orElse(null);
+    }
+
+    /** The producer has longer timeouts only for an outage. So a {@link FutileWait} ends after the usual time. */
+    public void endFutileWaitsAfter(Duration usual) {
+        usualWait = usual;
+    }
+
+    /** {@return the watch for a wait for records, which begins now} */
+    public FutileWait beginWait(Deadline deadline) {
+        return new FutileWait(core, usualWait == null ? deadline : deadline.within(usualWait));
+    }
+
+    /** {@return why the wait for the records has ended early, or null} That does not fail the transaction. */
+    public @Nullable RuntimeException flushClient(Deadline deadline) {
+        RuntimeException late = core.calls.once(Operation.SEND, deadline, core.client::flush);
+        flushed = late == null;
+        return late;
+    }
+
+    /** Runs code that sends records, and interrupts its wait for metadata or memory at the deadline. */
+    public void sendUntil(Deadline deadline, Runnable sends) {
+        core.calls.once(Operation.SEND, deadline, sends);
+    }
+
+    /** {@return whether the I/O thread of KafkaProducer runs} Without it, no record can arrive. */
+    public boolean isClientRunning() {
+        return ProducerInternals.isRunning(core.client);
+    }
+
+    /** Fails the transaction, because the wait for its records has ended early. */
+    public TxnError notDelivered(RuntimeException late, Deadline deadline, String why) {
+        String what = late instanceof TimeoutException
+                ? "records were not delivered within " + deadline.limit().toMillis() + " ms" + why
+                : "flush failed";
+        return transaction.failWith(ErrorBuilder.withDetail(
+                core.failure(Operation.SEND, new TimeoutException(what, late), Condition.USABLE), advice()));
+    }
+
+    String advice() {
+        String split = core.splitBatches.getAsDouble() > earlierSplits
+                ? "A broker has rejected a record batch of this transaction as too large. If the brokers are available,"
+                        + " a record is probably larger than max.message.bytes of its topic,"
+                        + " or less than 200 bytes below it. "
+                : "";
+        return split + TimeoutAdvice.ofDelivery(core.settings);
+    }
+}
