@@ -5,17 +5,15 @@ import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.internal.topic.LibraryTopic;
 import io.github.kafkatxn.internal.topic.TopicFacts;
 import io.github.kafkatxn.internal.topic.TopicRole;
-import io.github.kafkatxn.processor.internal.core.failure.NoAnswerException;
 import io.github.kafkatxn.result.PreflightProblem;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the dead-letter topic of a loop, as the start of a processor does. A topic whose settings the loop may not
- * read passes. Not thread-safe.
+ * Checks the dead-letter topic of a loop, as the start of a processor does. A topic whose settings the loop cannot read
+ * passes. Not thread-safe.
  */
 final class LetterTopicCheck {
     private final ClusterAdmin admin;
@@ -31,25 +29,35 @@ final class LetterTopicCheck {
         this.unchecked = topic;
     }
 
+    /** {@return why the loop must not start} Without an answer, the first letter asks again. */
+    Optional<String> refusalAtStart() {
+        return unchecked == null ? Optional.empty() : ask(unchecked);
+    }
+
     /**
-     * {@return why the topic must not get a letter} Asks the brokers until the topic has passed once.
-     *
-     * @throws NoAnswerException if the topic is missing, or no broker describes it
+     * {@return why the topic must not get a letter} The question finds a compacted topic that was created after the
+     * start. It is the last one, because some brokers never answer DescribeConfigs, and each letter would wait for
+     * them.
      */
-    Optional<String> refusal() {
-        String name = unchecked;
-        if (name == null) {
+    Optional<String> refusalOfLetter() {
+        if (unchecked == null) {
             return Optional.empty();
         }
-        TopicFacts facts;
-        try {
-            facts = TopicFacts.fetch(admin, List.of(name), deadline.get())
-                    .of(name)
-                    .get();
-        } catch (KafkaException e) {
-            throw new NoAnswerException(name, e);
+        Optional<String> refusal = ask(unchecked);
+        // An interrupt ends the wait before the brokers can answer.
+        if (refusal.isEmpty() && !Thread.currentThread().isInterrupted()) {
+            unchecked = null;
         }
-        Optional<String> refusal = LibraryTopic.of(TopicRole.DEAD_LETTER, name, List.of()).errors(facts).stream()
+        return refusal;
+    }
+
+    private Optional<String> ask(String name) {
+        Optional<TopicFacts> facts =
+                TopicFacts.fetch(admin, List.of(name), deadline.get()).of(name).value();
+        if (facts.isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<String> refusal = LibraryTopic.of(TopicRole.DEAD_LETTER, name, List.of()).errors(facts.get()).stream()
                 .map(PreflightProblem::message)
                 .findFirst();
         unchecked = refusal.isPresent() ? name : null;
