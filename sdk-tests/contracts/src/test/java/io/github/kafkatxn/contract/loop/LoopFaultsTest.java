@@ -2,6 +2,7 @@ package io.github.kafkatxn.contract.loop;
 
 import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
+import static io.github.kafkatxn.contract.support.ReferenceClusterTarget.threeNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -66,7 +67,7 @@ class LoopFaultsTest extends LoopFixture {
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     void aLostResponseToACommitWritesNothingTwice(int transactionVersion) {
-        start(ClusterSettings.builder().transactionVersion(transactionVersion));
+        start(threeNodes().transactionVersion(transactionVersion));
         var loop = loop();
         cluster.faults().on(ApiKey.END_TXN).once().closeAfterHandling();
 
@@ -77,8 +78,8 @@ class LoopFaultsTest extends LoopFixture {
     }
 
     @Test
-    void theBrokerRestartsDuringACommit() {
-        start();
+    void theOnlyBrokerRestartsDuringACommit() {
+        start(ClusterSettings.builder());
         var loop = loop();
         copy(loop, 0, 3);
         FaultRule commit = cluster.faults().on(ApiKey.END_TXN).once().holdAnswer();
@@ -101,7 +102,7 @@ class LoopFaultsTest extends LoopFixture {
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     void aLoopThatIsFencedOnceContinues(int transactionVersion) {
-        start(ClusterSettings.builder().transactionVersion(transactionVersion));
+        start(threeNodes().transactionVersion(transactionVersion));
         var loop = loop();
         copy(loop, 0, 3);
 
@@ -173,7 +174,7 @@ class LoopFaultsTest extends LoopFixture {
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     void anOldOffsetDoesNotProveAnAbort(int transactionVersion) {
-        start(ClusterSettings.builder().transactionVersion(transactionVersion));
+        start(threeNodes().transactionVersion(transactionVersion));
         var loop = consume(builder(settings("t")).consumerProperty("client.id", "reader"));
         copy(loop, 0, 3);
         reportOffset(cluster.faults().on(ApiKey.OFFSET_FETCH).clientId("reader"), 3);
@@ -262,7 +263,7 @@ class LoopFaultsTest extends LoopFixture {
     @CsvSource({"2, 6, earliest, classic", "2, 5, latest, classic", "1, 6, latest, consumer", "2, 6, none, consumer"})
     void aRecreatedInputIsReadFromItsFirstRecord(
             int transactionVersion, int txnOffsetCommit, String reset, String protocol) {
-        start(ClusterSettings.builder()
+        start(threeNodes()
                 .transactionVersion(transactionVersion)
                 .maxVersion(ApiKey.TXN_OFFSET_COMMIT, txnOffsetCommit));
         commitOffset(0);
@@ -347,7 +348,7 @@ class LoopFaultsTest extends LoopFixture {
 
     @Test
     void aMissingInputIsNamedAndAwaited() {
-        start(ClusterSettings.builder(), "out:1");
+        start(threeNodes(), "out:1");
         var loop = loop();
 
         TxnError missing = step(loop, COPY).error().orElseThrow();

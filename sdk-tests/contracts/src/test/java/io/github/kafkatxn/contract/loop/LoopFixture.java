@@ -2,6 +2,7 @@ package io.github.kafkatxn.contract.loop;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
+import static io.github.kafkatxn.contract.support.ReferenceClusterTarget.threeNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ClusterSettings;
@@ -71,7 +72,7 @@ abstract class LoopFixture {
     }
 
     void start() {
-        start(ClusterSettings.builder());
+        start(threeNodes());
     }
 
     ProducerSettings.Builder settings(String id) {

@@ -3,9 +3,9 @@ package io.github.kafkatxn.contract.loop;
 import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
+import static io.github.kafkatxn.contract.support.ReferenceClusterTarget.threeNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.Fault;
@@ -128,7 +128,7 @@ class LoopRandomFaultsTest extends LoopFixture {
         System.out.println("-Dloop.seed=" + seed);
         SplittableRandom random = new SplittableRandom(seed);
         start(
-                ClusterSettings.builder()
+                threeNodes()
                         .transactionVersion(transactionVersion)
                         .nodeProperty("group.consumer.heartbeat.interval.ms", 100),
                 "in:" + PARTITIONS,

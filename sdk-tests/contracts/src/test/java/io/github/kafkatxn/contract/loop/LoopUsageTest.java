@@ -3,10 +3,10 @@ package io.github.kafkatxn.contract.loop;
 import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
+import static io.github.kafkatxn.contract.support.ReferenceClusterTarget.threeNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.loop.Committed;
@@ -46,9 +46,7 @@ class LoopUsageTest extends LoopFixture {
     @ParameterizedTest
     @CsvSource({"2, 6, TOPIC_IDS", "2, 5, OLD_COORDINATOR", "1, 6, TRANSACTION_VERSION_1"})
     void oneCallIsOneTransactionAndAnIdleLoopBeginsNone(int transactionVersion, int request, OffsetsPath path) {
-        start(ClusterSettings.builder()
-                .transactionVersion(transactionVersion)
-                .maxVersion(ApiKey.TXN_OFFSET_COMMIT, request));
+        start(threeNodes().transactionVersion(transactionVersion).maxVersion(ApiKey.TXN_OFFSET_COMMIT, request));
         produce(0, 3);
         var loop = loop();
 
@@ -252,7 +250,7 @@ class LoopUsageTest extends LoopFixture {
 
     @Test
     void aRecordWhoseSchemaIsUnavailableHoldsOnlyItsPartition() {
-        start(ClusterSettings.builder(), "in:1", "other:1", "out:1");
+        start(threeNodes(), "in:1", "other:1", "out:1");
         cluster.produce("other", "k", "unknown schema");
         Deserializer<String> values = (topic, bytes) -> {
             if (topic.equals("other")) {
@@ -314,7 +312,7 @@ class LoopUsageTest extends LoopFixture {
     @ParameterizedTest
     @ValueSource(strings = {"classic", "consumer"})
     void workThatOutlastsThePollIntervalIsRepeated(String protocol) {
-        start(ClusterSettings.builder().nodeProperty("group.consumer.heartbeat.interval.ms", 100));
+        start(threeNodes().nodeProperty("group.consumer.heartbeat.interval.ms", 100));
         var builder = builder(settings("t"))
                 .consumerProperty("group.protocol", protocol)
                 .consumerProperty("max.poll.interval.ms", 1000);
@@ -402,7 +400,7 @@ class LoopUsageTest extends LoopFixture {
 
     @Test
     void manyOutputPartitionsGetAProducerWithSmallerBatches() {
-        start(ClusterSettings.builder(), "in:1", "out:80");
+        start(threeNodes(), "in:1", "out:80");
         var loop = loop();
 
         copy(loop, 0, 1);

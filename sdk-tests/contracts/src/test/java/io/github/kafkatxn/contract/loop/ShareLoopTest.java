@@ -1,10 +1,10 @@
 package io.github.kafkatxn.contract.loop;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.ReferenceClusterTarget.threeNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ShareRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
@@ -156,7 +156,7 @@ class ShareLoopTest extends LoopFixture {
     @Tag("exhaustive")
     @ValueSource(strings = {"output", "commit", "other system"})
     void aLongFailureOfAnotherSystemUsesUpNoDelivery(String failing) {
-        start(ClusterSettings.builder().shareVersion(3).nodeProperty("group.share.record.lock.duration.ms", 6000));
+        start(threeNodes().shareVersion(3).nodeProperty("group.share.record.lock.duration.ms", 6000));
         produce(0, JOBS);
         var loop = shareLoop();
         runUntil(loop, work, () -> outputs().size() >= 3);
@@ -354,7 +354,7 @@ class ShareLoopTest extends LoopFixture {
 
     @Test
     void configureGroupMakesTheLoopReadOldJobsAndSkipAbortedOnes() {
-        start(ClusterSettings.builder().shareVersion(3));
+        start(threeNodes().shareVersion(3));
         try (var producer =
                 TransactionalProducer.create(settings("up").build(), StringSerializer::new, StringSerializer::new)) {
             try (var aborted = producer.init().orElseThrow().beginTransaction().orElseThrow()) {
@@ -384,12 +384,12 @@ class ShareLoopTest extends LoopFixture {
     }
 
     private void startWithShortLocks() {
-        start(ClusterSettings.builder().shareVersion(3).nodeProperty("group.share.record.lock.duration.ms", 2000));
+        start(threeNodes().shareVersion(3).nodeProperty("group.share.record.lock.duration.ms", 2000));
         produce(0, JOBS);
     }
 
     private void startWithJobs() {
-        start(ClusterSettings.builder().shareVersion(3));
+        start(threeNodes().shareVersion(3));
         produce(0, JOBS);
     }
 

@@ -42,6 +42,11 @@ public record ApacheKafkaTarget(
     }
 
     @Override
+    public short replicas() {
+        return (short) Math.min(3, kafka.brokerIds().size());
+    }
+
+    @Override
     public Optional<String> principal() {
         return user == null ? Optional.empty() : Optional.of("User:" + user);
     }

@@ -49,6 +49,7 @@ public final class ClusterProbe implements AutoCloseable {
 
     private final Map<String, Object> config;
     private final Admin admin;
+    private final short replicas;
 
     public ClusterProbe(KafkaTarget target) {
         this.config = new HashMap<>(target.adminConfig());
@@ -56,22 +57,30 @@ public final class ClusterProbe implements AutoCloseable {
         config.put("metric.reporters", List.of());
         config.put("enable.metrics.push", false);
         this.admin = Admin.create(config);
+        this.replicas = target.replicas();
     }
 
     public Admin admin() {
         return admin;
     }
 
-    /** Creates a topic with one replica, waits until it is available, and returns its name. */
+    /** Creates a topic with {@link KafkaTarget#replicas}, waits until it is available, and returns its name. */
     public String createTopic(String topic, int partitions) {
-        return createTopic(topic, partitions, 1);
+        return createTopic(topic, partitions, Map.of());
+    }
+
+    public String createTopic(String topic, int partitions, Map<String, String> configs) {
+        return createTopic(new NewTopic(topic, partitions, replicas).configs(configs));
     }
 
     public String createTopic(String topic, int partitions, int replicas) {
-        NewTopic newTopic = new NewTopic(topic, partitions, (short) replicas);
-        eventually("topic " + topic).until(() -> create(newTopic));
-        awaitLeaders(topic, partitions);
-        return topic;
+        return createTopic(new NewTopic(topic, partitions, (short) replicas));
+    }
+
+    private String createTopic(NewTopic topic) {
+        eventually("topic " + topic.name()).until(() -> create(topic));
+        awaitLeaders(topic.name(), topic.numPartitions());
+        return topic.name();
     }
 
     /** Waits until each partition has a leader that answers. The controller confirms new partitions before that. */

@@ -63,6 +63,11 @@ public interface KafkaTarget {
     /** {@return the finalized level of the feature {@code transaction.version}} */
     int transactionVersion();
 
+    /** {@return the replicas of the tests' topics: one for each node, up to three} */
+    default short replicas() {
+        return 1;
+    }
+
     /** {@return control over all brokers; no other test may use the brokers during a pause} */
     default Optional<BrokerControl> brokers() {
         return Optional.empty();

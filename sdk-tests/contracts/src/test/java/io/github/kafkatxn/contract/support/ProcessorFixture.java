@@ -112,8 +112,11 @@ public abstract class ProcessorFixture extends TopicsFixture {
     }
 
     <P extends Processor> ProcessorBuilder<P> withShortTimeouts(ProcessorBuilder<P> settings) {
+        if (target().replicas() == 1) {
+            // The default is longer with one replica, and some tests wait for it.
+            settings.producerProperty("transaction.timeout.ms", 10_000);
+        }
         return connected(settings)
-                .producerProperty("transaction.timeout.ms", 10_000) // The topics of the tests have one replica.
                 .producerProperty("max.block.ms", 1_500)
                 .consumerProperty("metadata.max.age.ms", 1_000);
     }

@@ -12,7 +12,7 @@ import java.util.Optional;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.common.config.SaslConfigs;
 
-/** A reference cluster of three nodes. */
+/** A reference cluster. It has three nodes, unless a test brings its own. */
 public record ReferenceClusterTarget(ReferenceCluster cluster, int transactionVersion, boolean withAcls)
         implements KafkaTarget, AutoCloseable {
     private static final int NODES = 3;
@@ -43,9 +43,13 @@ public record ReferenceClusterTarget(ReferenceCluster cluster, int transactionVe
         return new ReferenceClusterTarget(ReferenceCluster.start(complete.build()), transactionVersion, acls);
     }
 
+    /** {@return the settings of a cluster whose topics have three replicas, as in production} */
+    public static ClusterSettings.Builder threeNodes() {
+        return ClusterSettings.builder().nodes(NODES).nodeProperty("default.replication.factor", NODES);
+    }
+
     private static ClusterSettings.Builder settings(int transactionVersion) {
-        return ClusterSettings.builder()
-                .nodes(NODES)
+        return threeNodes()
                 .transactionVersion(transactionVersion)
                 .nodeProperty("auto.create.topics.enable", false)
                 .nodeProperty("group.consumer.session.timeout.ms", 10_000);
@@ -62,6 +66,11 @@ public record ReferenceClusterTarget(ReferenceCluster cluster, int transactionVe
     }
 
     @Override
+    public short replicas() {
+        return (short) Math.min(NODES, cluster.nodes());
+    }
+
+    @Override
     public Optional<String> principal() {
         return withAcls ? Optional.of("User:" + USER) : Optional.empty();
     }
@@ -71,14 +80,14 @@ public record ReferenceClusterTarget(ReferenceCluster cluster, int transactionVe
         return Optional.of(new BrokerControl() {
             @Override
             public void pause() {
-                for (int node = 0; node < NODES; node++) {
+                for (int node = 0; node < cluster.nodes(); node++) {
                     cluster.pauseNode(node);
                 }
             }
 
             @Override
             public void resume() {
-                for (int node = 0; node < NODES; node++) {
+                for (int node = 0; node < cluster.nodes(); node++) {
                     cluster.resumeNode(node);
                 }
             }

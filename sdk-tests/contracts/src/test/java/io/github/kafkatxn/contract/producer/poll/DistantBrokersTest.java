@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
-import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.producer.poll.Payer.Mishap;
 import io.github.kafkatxn.result.Action;
 import java.time.Duration;
@@ -23,7 +22,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** After three slow commits, the offsets of a poll travel beside its records, until a transaction fails. */
-@WithKafka(properties = PollFixture.NO_DELAY)
 @SuppressWarnings("FutureReturnValueIgnored") // The commit returns the failure.
 class DistantBrokersTest extends PollFixture {
     @BeforeEach

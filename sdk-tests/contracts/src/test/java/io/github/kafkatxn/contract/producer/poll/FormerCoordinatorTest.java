@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The consumer reports lower offsets than the producer has committed. Only a reset of the group may cause a replay. */
-@WithKafka(nodes = 2, properties = PollFixture.NO_DELAY)
+@WithKafka(nodes = 2)
 class FormerCoordinatorTest extends PollFixture {
     private Runnable step;
 

@@ -1,12 +1,14 @@
 package io.github.kafkatxn.contract.producer.poll;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
 
 /** A new cluster with the two topics, and a program that has not started yet. */
 @Timeout(180)
+@WithThreeNodes
 abstract class PollFixture {
     /** A group of the classic protocol forms at once. */
     static final String NO_DELAY = "group.initial.rebalance.delay.ms=0";

@@ -15,7 +15,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
-import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener;
 import io.github.kafkatxn.producer.TransactionListener.Outcome;
@@ -52,7 +51,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code Transaction.poll} refuses the programs that would lose records. A right program stands beside each one. */
-@WithKafka(properties = PollFixture.NO_DELAY)
 class PollGuardsTest extends PollFixture {
     @ParameterizedTest
     @CsvSource({"classic, 0", "consumer, 0", "classic, 1", "consumer, 2"})

@@ -14,7 +14,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
-import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnException;
@@ -38,7 +37,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * A consumer loses partitions or its membership during a transaction. The program neither stops nor repeats a record.
  */
-@WithKafka(properties = PollFixture.NO_DELAY)
 @SuppressWarnings("FutureReturnValueIgnored") // The commit returns the failure.
 class PollRebalanceTest extends PollFixture {
     /** The coordinator has removed the member, and its next heartbeat has not yet shown that. */

@@ -13,7 +13,6 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
-import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.producer.poll.Payer.Mishap;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.result.Action;
@@ -41,7 +40,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** After a transaction that is not committed, the next poll returns exactly the records that are not committed. */
-@WithKafka(properties = PollFixture.NO_DELAY)
 @SuppressWarnings("FutureReturnValueIgnored") // The commit returns the failure.
 class PollRecoveryTest extends PollFixture {
     @ParameterizedTest

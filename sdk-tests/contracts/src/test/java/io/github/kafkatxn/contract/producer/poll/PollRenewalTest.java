@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
-import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.internal.commit.OffsetRenewal.Schedule;
 import io.github.kafkatxn.internal.commit.RenewalSchedules;
 import io.github.kafkatxn.result.Action;
@@ -31,7 +30,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A commit repeats the offsets of quiet partitions, and never overwrites a later one. In these tests, a renewal is
  * always due. {@code QuietPartitionTest} shows on Apache Kafka that it prevents the expiry.
  */
-@WithKafka(properties = PollFixture.NO_DELAY)
 class PollRenewalTest extends PollFixture {
     private static final String QUIET = "quiet-payers";
 

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.contract.producer.poll;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.ReferenceClusterTarget.threeNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ClusterSettings;
@@ -59,8 +60,7 @@ class RandomPollsTest {
     private static void run(long seed, boolean slow, int rounds) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         RandomPayer.Program program = RandomPayer.Program.draw(seed, random, slow);
-        ClusterSettings settings = ClusterSettings.builder()
-                .nodes(3)
+        ClusterSettings settings = threeNodes()
                 .transactionVersion(1 + Math.floorMod(seed + seed / 4, 2))
                 .nodeProperty("group.initial.rebalance.delay.ms", 0)
                 .nodeProperty("group.consumer.session.timeout.ms", 4_000)

@@ -5,6 +5,7 @@ import static io.github.kafkatxn.contract.producer.poll.Payer.ORDERS;
 import static io.github.kafkatxn.contract.producer.poll.Payer.pay;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
+import static io.github.kafkatxn.contract.support.WithThreeNodes.REPLICAS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
@@ -15,7 +16,6 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The commit compares the ids of the polled topics, also where the request for the offsets has no ids. */
-@WithKafka(properties = PollFixture.NO_DELAY)
 class RecreatedInputTest extends PollFixture {
     @Test
     void aRecreatedInputIsReadFromItsBeginning() {
@@ -23,19 +23,19 @@ class RecreatedInputTest extends PollFixture {
     }
 
     @Test
-    @WithKafka(transactionVersion = 1, properties = NO_DELAY)
+    @WithKafka(nodes = 3, transactionVersion = 1, properties = REPLICAS)
     void withTransactionVersion1ARecreatedInputIsReadFromItsBeginning() {
         assertRecreationIsNoticed();
     }
 
     @Test
-    @WithKafka(transactionVersion = 1, maxVersions = "OFFSET_FETCH:9", properties = NO_DELAY)
+    @WithKafka(nodes = 3, transactionVersion = 1, maxVersions = "OFFSET_FETCH:9", properties = REPLICAS)
     void withoutIdsInOffsetFetchARecreatedInputIsReadFromItsBeginning() {
         assertRecreationIsNoticed();
     }
 
     @Test
-    @WithKafka(transactionVersion = 1, properties = NO_DELAY)
+    @WithKafka(nodes = 3, transactionVersion = 1, properties = REPLICAS)
     void aLostAnswerToTheComparisonFailsNoTransaction() {
         FaultRule lost =
                 kafka.faults().on(ApiKey.OFFSET_FETCH).clientId("payer").closeAfterHandling();
