@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.github.kafkatxn.cluster.ReferenceCluster;
-import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.postgres.Pgpool;
 import io.github.kafkatxn.postgres.Postgres;
 import java.util.ArrayDeque;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.condition.EnabledIf;
 
 /** Pgpool-II sends every query that it may balance to a standby, which applies no change during the test. */
 @Tag("exhaustive")
-@WithKafka
+@WithThreeNodes
 @EnabledIf(value = "isInstalled", disabledReason = "needs pgpool (Debian: pgpool2)")
 class BehindPgpoolTest {
     private static Postgres primary;

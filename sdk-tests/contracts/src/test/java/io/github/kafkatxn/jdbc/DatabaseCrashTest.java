@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.util.DriverDataSource;
 import io.github.kafkatxn.cluster.ReferenceCluster;
-import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.postgres.Postgres;
 import io.github.kafkatxn.processor.Processor;
 import java.sql.Connection;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * transaction gets a new connection, which hides the crash as a pool can. A crash inside a transaction only undoes it.
  */
 @Tag("exhaustive")
-@WithKafka
+@WithThreeNodes
 class DatabaseCrashTest {
     @AutoClose
     private static final Postgres POSTGRES = Postgres.start();

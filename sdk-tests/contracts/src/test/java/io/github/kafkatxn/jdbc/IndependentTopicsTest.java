@@ -1,9 +1,11 @@
 package io.github.kafkatxn.jdbc;
 
+import static io.github.kafkatxn.contract.support.WithThreeNodes.REPLICAS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.processor.Topic;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +16,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An outbox whose other topics continue while one topic waits. */
-@WithKafka(properties = "auto.create.topics.enable=false")
+@WithKafka(
+        nodes = 3,
+        properties = {REPLICAS, "auto.create.topics.enable=false"})
 class IndependentTopicsTest {
     @AutoClose
     private Shop shop;
@@ -82,7 +86,7 @@ class IndependentTopicsTest {
     }
 
     @Test
-    @WithKafka
+    @WithThreeNodes
     void theBrokersMayCreateATopicAutomatically() throws Exception {
         Outbox outbox = start();
         shop.send(outbox, List.of("a"));

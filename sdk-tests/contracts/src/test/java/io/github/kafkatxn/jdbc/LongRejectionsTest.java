@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
-import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.support.LongResponse;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.processor.RejectedRecordException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The exception of a stored dead letter stays in memory until Kafka's commit too. */
-@WithKafka
+@WithThreeNodes
 @Tag("exhaustive")
 class LongRejectionsTest {
     private static final int RECORDS = 40;

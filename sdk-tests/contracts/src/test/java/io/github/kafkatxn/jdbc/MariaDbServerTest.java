@@ -2,7 +2,7 @@ package io.github.kafkatxn.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.mysql.MySqlServer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ class MariaDbServerTest {
     }
 
     @Nested
-    @WithKafka
+    @WithThreeNodes
     class Connections extends ConnectionsContract {
         Connections() {
             super(server.url());

@@ -3,13 +3,13 @@ package io.github.kafkatxn.jdbc;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
-import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import java.sql.Connection;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The contract, and the cases that only MySQL and MariaDB have. */
-@WithKafka
+@WithThreeNodes
 abstract class MySqlContract extends DatabaseContract {
     abstract String url();
 

@@ -1,6 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
-import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.mysql.MySqlServer;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * whole server is read-only, as after a failover, and only a role lets a session write.
  */
 @Tag("nightly")
-@WithKafka
+@WithThreeNodes
 @EnabledIf(value = "io.github.kafkatxn.mysql.MySqlServer#hasMySql", disabledReason = MySqlServer.NO_MYSQL)
 class MySqlServerTest extends ConnectionsContract {
     @AutoClose

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
-import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.support.MisroutingProxy;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.EndTxnResponseData;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A row reaches its own cluster once, despite a former leader or another outbox on the same tables. */
-@WithKafka
+@WithThreeNodes
 class OutboxDestinationTest {
     @AutoClose
     private Shop shop;

@@ -13,6 +13,7 @@ import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.support.CapturedLog;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.Topic;
 import io.micrometer.core.instrument.Tags;
@@ -53,7 +54,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The outbox and its relay on H2 and the reference cluster. */
-@WithKafka
+@WithThreeNodes
 @SuppressWarnings("NullAway.Init")
 @Tag("exhaustive")
 class OutboxOnH2Test {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.github.kafkatxn.cluster.ReferenceCluster;
-import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.postgres.Postgres;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The relay on PostgreSQL skips the ids of deleted rows, and no other ids. */
 @Tag("exhaustive")
-@WithKafka
+@WithThreeNodes
 class OutboxScanTest {
     private static final int DEAD_ROWS = 20_000;
     private static final String INSERT = "INSERT INTO #outbox (topic_name, content) VALUES ('%s', '')";

@@ -1,6 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
-import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.postgres.Postgres;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -19,7 +19,7 @@ class PostgresServerTest {
     }
 
     @Nested
-    @WithKafka
+    @WithThreeNodes
     class Connections extends ConnectionsContract {
         Connections() {
             super(server.url());

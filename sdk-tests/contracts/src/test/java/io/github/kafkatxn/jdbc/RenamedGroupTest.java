@@ -3,7 +3,7 @@ package io.github.kafkatxn.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
-import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The group of the shop has applied an order. Then a processor starts with the group "renamed". */
-@WithKafka
+@WithThreeNodes
 @SuppressWarnings("NullAway.Init")
 class RenamedGroupTest {
     private Shop shop;

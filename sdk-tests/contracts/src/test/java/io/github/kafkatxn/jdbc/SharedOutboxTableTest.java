@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
-import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.util.List;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The outbox of an application has sent a row. Then a second outbox with the same name uses the table. */
-@WithKafka
+@WithThreeNodes
 @SuppressWarnings("NullAway.Init")
 class SharedOutboxTableTest {
     private static final String URL = "jdbc:h2:mem:shared;DB_CLOSE_DELAY=-1";

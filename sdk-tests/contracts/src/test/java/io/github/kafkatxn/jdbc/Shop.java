@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
@@ -76,7 +77,8 @@ final class Shop implements AutoCloseable {
     }
 
     void create(Topic<?, ?> topic, int partitions, Map<String, String> configs) throws Exception {
-        admin.createTopics(Set.of(new NewTopic(topic.name(), partitions, (short) 1).configs(configs)))
+        admin.createTopics(
+                        Set.of(new NewTopic(topic.name(), Optional.of(partitions), Optional.empty()).configs(configs)))
                 .all()
                 .get();
         await(() -> admin.listTopics().names().get().contains(topic.name()));

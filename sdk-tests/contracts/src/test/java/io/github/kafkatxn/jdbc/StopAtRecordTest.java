@@ -3,7 +3,7 @@ package io.github.kafkatxn.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
-import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorListener;
@@ -17,7 +17,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 
 /** A processor stops at a record. The database must apply no later record of its partition. */
-@WithKafka
+@WithThreeNodes
 class StopAtRecordTest {
     @Test
     void theDatabaseDoesNotSkipTheRecord(ReferenceCluster kafka) throws Exception {

@@ -9,8 +9,8 @@ import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
-import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.support.KafkaFixture;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.internal.commit.OffsetRenewal;
 import io.github.kafkatxn.internal.commit.RenewalSchedules;
 import io.github.kafkatxn.internal.time.Deadline;
@@ -61,7 +61,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * bad record, outages, late requests, a quiet partition, and a member that comes and goes. {@code -Dloop.seed} repeats
  * the records and the events of a run, but not the timing of its threads.
  */
-@WithKafka
+@WithThreeNodes
 @Timeout(180)
 class RecordLoopRandomTest {
     private static final int PARTITIONS = 4;

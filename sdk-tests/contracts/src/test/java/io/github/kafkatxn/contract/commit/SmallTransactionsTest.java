@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
-import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Topic;
 import java.time.Duration;
@@ -25,7 +25,7 @@ class SmallTransactionsTest {
 
     /** One by one, the outputs of a large transaction could take longer than the transaction timeout. */
     @Test
-    @WithKafka
+    @WithThreeNodes
     @Tag("exhaustive")
     void aTransactionThatGrowsLargeSendsBatchesAgain(ReferenceCluster kafka) {
         kafka.createTopics(IN.name(), OUT.name());

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
-import io.github.kafkatxn.cluster.junit.WithKafka;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.processor.BatchTransform;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Topic;
@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The system that a batch transform calls is unavailable for a moment. */
-@WithKafka
+@WithThreeNodes
 @Timeout(180)
 class BatchOutageTest {
     private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);

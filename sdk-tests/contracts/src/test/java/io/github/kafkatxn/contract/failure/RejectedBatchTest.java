@@ -1,6 +1,7 @@
 package io.github.kafkatxn.contract.failure;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.WithThreeNodes.REPLICAS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
@@ -10,6 +11,7 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.Topic;
@@ -31,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** When the processor calls the transform again for each record of a batch, and when it does not. */
-@WithKafka
+@WithThreeNodes
 @Timeout(180)
 @Tag("exhaustive")
 class RejectedBatchTest {
@@ -157,7 +159,9 @@ class RejectedBatchTest {
 
     /** Each abort needs half of the transaction timeout, which cannot grow. */
     @Test
-    @WithKafka(properties = "transaction.max.timeout.ms=4000")
+    @WithKafka(
+            nodes = 3,
+            properties = {REPLICAS, "transaction.max.timeout.ms=4000"})
     void aRejectedOutputIsFoundAlthoughTheBrokersAreSlow(ReferenceCluster kafka) {
         kafka.createTopics("in:1", "out:1", "dead:1");
         kafka.produce("in", null, "a");

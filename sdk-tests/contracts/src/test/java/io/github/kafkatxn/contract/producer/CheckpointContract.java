@@ -2,7 +2,6 @@ package io.github.kafkatxn.contract.producer;
 
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.retry;
-import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.contract.support.ClusterProbe;
@@ -13,9 +12,7 @@ import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.NoCheckpointException;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.TxnResult;
-import java.util.List;
 import java.util.Map;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
@@ -30,12 +27,7 @@ abstract class CheckpointContract extends ProducerFixture {
     private TransactionalProducer<String, String> producer;
 
     static TopicPartition compactedTopic(ClusterProbe probe) {
-        String name = unique("checkpoints");
-        get(probe.admin()
-                .createTopics(List.of(new NewTopic(name, 1, (short) 1).configs(Map.of("cleanup.policy", "compact"))))
-                .all());
-        probe.awaitLeaders(name, 1);
-        return new TopicPartition(name, 0);
+        return new TopicPartition(probe.createTopic(unique("checkpoints"), 1, Map.of("cleanup.policy", "compact")), 0);
     }
 
     @BeforeEach

@@ -5,7 +5,6 @@ import static io.github.kafkatxn.contract.support.Calls.failure;
 import static io.github.kafkatxn.contract.support.Calls.rejection;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.contract.support.ClusterProbe;
 import io.github.kafkatxn.contract.support.ProducerFixture;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
@@ -16,7 +15,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.Partitioner;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
@@ -55,11 +53,7 @@ abstract class RecordContract extends ProducerFixture {
     /** The record is larger than {@code max.message.bytes} of the topic. */
     @Test
     void aRecordAboveTheLimitOfTheBrokerFailsTheTransaction() {
-        String out = unique("out");
-        ClusterProbe.get(probe().admin()
-                .createTopics(List.of(new NewTopic(out, 1, (short) 1).configs(Map.of("max.message.bytes", "2000"))))
-                .all());
-        probe().awaitLeaders(out, 1);
+        String out = probe().createTopic(unique("out"), 1, Map.of("max.message.bytes", "2000"));
         TransactionalProducer<String, String> producer = ready(settings());
 
         TxnError error = assertFailsTheTransaction(producer, out, LARGE);
@@ -72,11 +66,7 @@ abstract class RecordContract extends ProducerFixture {
     /** The broker rejects the whole batch, and KafkaProducer first reports the good record. */
     @Test
     void theErrorIsThatOfTheInvalidRecordOfABatch() {
-        String out = unique("out");
-        ClusterProbe.get(probe().admin()
-                .createTopics(List.of(new NewTopic(out, 1, (short) 1).configs(Map.of("cleanup.policy", "compact"))))
-                .all());
-        probe().awaitLeaders(out, 1);
+        String out = probe().createTopic(unique("out"), 1, Map.of("cleanup.policy", "compact"));
         Transaction<String, String> transaction = ready(settings().property("linger.ms", 2_000))
                 .beginTransaction()
                 .orElseThrow();

@@ -2,7 +2,6 @@ package io.github.kafkatxn.contract.producer;
 
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.retry;
-import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.contract.support.ProducerFixture;
@@ -13,7 +12,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.serialization.Serializer;
@@ -31,11 +29,7 @@ abstract class RefusedRecordContract extends ProducerFixture {
 
     @BeforeEach
     void connect() {
-        out = unique("out");
-        var topic = new NewTopic(out, 1, (short) 1)
-                .configs(Map.of("cleanup.policy", "compact", "max.message.bytes", "30000"));
-        get(probe().admin().createTopics(List.of(topic)).all());
-        probe().awaitLeaders(out, 1);
+        out = probe().createTopic(unique("out"), 1, Map.of("cleanup.policy", "compact", "max.message.bytes", "30000"));
         Serializer<String> values = (name, value) -> switch (value) {
             case "invalid" -> throw new SerializationException("no amount");
             case "outage" -> throw new SerializationException("no schema", new ConnectException("refused"));

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.contract.share;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.WithThreeNodes.REPLICAS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
@@ -38,7 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** With Kafka's defaults, a share group skips the records that wait for it, and reads aborted ones. */
-@WithKafka(shareVersion = 3)
+@WithKafka(nodes = 3, shareVersion = 3, properties = REPLICAS)
 @Timeout(180)
 class ShareGroupDefaultsTest {
     private static final String GROUP = "workers";

@@ -141,7 +141,7 @@ class ShareProcessorFaultsTest extends ShareFaultsFixture {
     /** The consumer returns the records of one broker at a time. The locks of others would end in the meantime. */
     @Test
     void noRecordsOfOtherBrokersAreAcquiredDuringASlowBatch() {
-        Topics topics = replicatedShareTopics(3);
+        Topics topics = shareTopicsWithShortLocks(3);
         // The lock is shorter than the time to process the batches of two brokers.
         configureGroup(topics, Duration.ofSeconds(5));
         for (int partition = 0; partition < 3; partition++) {
@@ -211,7 +211,7 @@ class ShareProcessorFaultsTest extends ShareFaultsFixture {
     @ParameterizedTest
     @EnumSource
     void aNewLeaderDuringABatchDuplicatesNoRecord(Role role) {
-        Topics topics = replicatedShareTopics(1);
+        Topics topics = shareTopicsWithShortLocks();
         feed(topics, 0, 20);
         AtomicBoolean moved = new AtomicBoolean();
 
@@ -230,7 +230,7 @@ class ShareProcessorFaultsTest extends ShareFaultsFixture {
     @ParameterizedTest
     @EnumSource
     void aStoppedLeaderDuringABatchDuplicatesNoRecord(Role role) {
-        Topics topics = replicatedShareTopics(1);
+        Topics topics = shareTopicsWithShortLocks();
         feed(topics, 0, 20);
         List<Integer> stopped = new ArrayList<>();
         CountDownLatch down = new CountDownLatch(1);

@@ -46,7 +46,7 @@ class ShareProcessorSimulationTest extends ShareFaultsFixture {
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     void eachRecordHasOneOutputOrDeadLetter(long seed) {
-        Topics topics = replicatedShareTopics(2);
+        Topics topics = shareTopicsWithShortLocks(2);
         ShareSimulation simulation = new ShareSimulation(this, cluster(), topics, seed);
         try {
             simulation.run(STEPS);

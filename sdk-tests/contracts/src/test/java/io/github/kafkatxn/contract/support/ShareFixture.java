@@ -1,7 +1,6 @@
 package io.github.kafkatxn.contract.support;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
-import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.ProcessorBuilder;
@@ -15,7 +14,6 @@ import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
@@ -54,20 +52,11 @@ public abstract class ShareFixture extends ProcessorFixture {
      * The group then delivers the records again.
      */
     protected Topics shareTopicsWithShortLocks() {
-        Topics topics = topics(1);
-        configureGroup(topics, SHORT_LOCK);
-        return withLedgerIfUsed(topics);
+        return shareTopicsWithShortLocks(1);
     }
 
-    /** As {@link #shareTopicsWithShortLocks}, but each topic has three replicas. */
-    protected Topics replicatedShareTopics(int partitions) {
-        Topics topics = new Topics(unique("group"), unique("in"), unique("out"), unique("dead"), partitions);
-        get(probe().admin()
-                .createTopics(List.of(
-                        new NewTopic(topics.in(), partitions, (short) 3),
-                        new NewTopic(topics.out(), 1, (short) 3),
-                        new NewTopic(topics.deadLetters(), 1, (short) 3)))
-                .all());
+    protected Topics shareTopicsWithShortLocks(int partitions) {
+        Topics topics = topics(partitions);
         configureGroup(topics, SHORT_LOCK);
         return withLedgerIfUsed(topics);
     }

@@ -8,9 +8,9 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
-import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.support.ClusterProbe;
 import io.github.kafkatxn.contract.support.ProcessorEvents;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.RejectedRecordException;
@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The configuration of an output topic is unusual, or changes while a processor runs. */
-@WithKafka
+@WithThreeNodes
 @Timeout(180)
 @Tag("exhaustive")
 class OutputTopicsTest {
@@ -391,7 +391,7 @@ class OutputTopicsTest {
     }
 
     private static void createOutputTopic(Admin admin, String property, String value) throws Exception {
-        admin.createTopics(List.of(new NewTopic("out", 1, (short) 1).configs(Map.of(property, value))))
+        admin.createTopics(List.of(new NewTopic("out", 1, (short) 3).configs(Map.of(property, value))))
                 .all()
                 .get();
     }

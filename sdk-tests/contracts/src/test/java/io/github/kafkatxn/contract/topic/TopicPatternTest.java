@@ -69,7 +69,7 @@ class TopicPatternTest {
                     .toList();
             ClusterProbe.get(probe().admin()
                     .createTopics(others.stream()
-                            .map(name -> new NewTopic(name, 1, (short) 1))
+                            .map(name -> new NewTopic(name, 1, target().replicas()))
                             .toList())
                     .all());
             create("gone", 1, "first");

@@ -11,8 +11,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
-import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.support.CapturedLog;
+import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.jdbc.JdbcTransform;
 import io.github.kafkatxn.jdbc.Outbox;
 import io.github.kafkatxn.processor.Processor;
@@ -51,7 +51,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The traces that a hook produces with the SDK of OpenTelemetry. */
-@WithKafka
+@WithThreeNodes
 abstract class TracingContract {
     private static final String TRACE = "0123456789abcdef0123456789abcdef";
     private static final String OTHER_TRACE = "f".repeat(32);

@@ -270,7 +270,7 @@ class ShareErrorsTest {
             GroupMember.Batch batch = member.pollRecords(1);
             ShareCluster.get(fixture.admin.deleteTopics(List.of("in")).all());
             ShareCluster.get(fixture.admin
-                    .createTopics(List.of(new NewTopic("in", 3, (short) 1)))
+                    .createTopics(List.of(new NewTopic("in", 3, (short) 3)))
                     .all());
             Transaction<String, String> transaction = fixture.beginWithOutputsOf(batch);
 

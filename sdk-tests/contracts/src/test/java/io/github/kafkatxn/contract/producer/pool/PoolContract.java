@@ -36,7 +36,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -508,11 +507,7 @@ public abstract class PoolContract extends ProducerFixture {
     }
 
     private String smallTopic() {
-        String name = unique("small");
-        NewTopic small = new NewTopic(name, 1, (short) 1).configs(Map.of("max.message.bytes", "10000"));
-        assertThat(probe().admin().createTopics(List.of(small)).all()).succeedsWithin(LONG);
-        probe().awaitLeaders(name, 1);
-        return name;
+        return probe().createTopic(unique("small"), 1, Map.of("max.message.bytes", "10000"));
     }
 
     private TransactionPool<String, String> pool(int producers) {

@@ -29,7 +29,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -156,8 +155,7 @@ class PoolResultsTest extends ProducerFixture {
                     .doesNotContain("dead letter");
             assertThat(send(pool, LONG, "no spaces", "a")).asString().contains("Next: change the name of the topic");
             // The name of the topic is also a word of the message.
-            NewTopic compacted = new NewTopic("key", 1, (short) 1).configs(Map.of("cleanup.policy", "compact"));
-            assertThat(probe().admin().createTopics(List.of(compacted)).all()).succeedsWithin(LONG);
+            probe().createTopic("key", 1, Map.of("cleanup.policy", "compact"));
             assertThat(pool.run(LONG, batch -> batch.send(new ProducerRecord<>("key", "a"))))
                     .asString()
                     .contains("Next: change the key of the record", "belongs to the topic key.");
