@@ -70,7 +70,7 @@ final class ReturnAfterFailure {
                 } else {
                     suspend(consumer, partition);
                 }
-                seeks.putBack(partition, startOf(partition, first), endOf(partition, first));
+                seeks.putBack(partition, startOf(partition, first));
             } catch (IllegalStateException lost) {
                 // With group.protocol=consumer, a partition can go at any time. The others still need their seek.
             }
@@ -82,16 +82,6 @@ final class ReturnAfterFailure {
         return positions.chosen().contains(partition)
                 ? first
                 : Math.min(first, before.offset(partition).orElse(first));
-    }
-
-    /** {@return the offset behind the records of the transaction, also behind an unreadable one} */
-    private long endOf(TopicPartition partition, long first) {
-        Unreadable last = unreadable.last();
-        if (last != null && last.partition().equals(partition)) {
-            return last.offset() + 1;
-        }
-        OffsetAndMetadata next = pending.nextOffsets.get(partition);
-        return next == null ? first : next.offset();
     }
 
     /**

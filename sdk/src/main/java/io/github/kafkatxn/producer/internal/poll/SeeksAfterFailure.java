@@ -11,18 +11,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which seeks of the application stay after a failed transaction. A seek to one of its records asks for another
- * attempt. To obey it would skip the earlier records, whose outputs are aborted, or repeat a commit in doubt. Only the
- * thread that polls uses this class.
+ * Decides which seeks of the application stay after a failed transaction. A replay from an earlier offset stays. A seek
+ * to one of its records, or behind them, does not: a program that seeks past its bad record would skip the earlier ones
+ * too, whose outputs are aborted. Only the thread that polls uses this class.
  */
 final class SeeksAfterFailure {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionalProducer.class);
 
-    /** The offsets that the failed transaction has passed. The end is exclusive. */
-    private record Passed(long start, long end) {}
-
     private final ConsumerPositions positions;
-    private final Map<TopicPartition, Passed> passed = new HashMap<>();
+
+    /** The positions before the failed transaction. */
+    private final Map<TopicPartition, Long> starts = new HashMap<>();
+
     private final WarningLimiter warnings = new WarningLimiter();
 
     SeeksAfterFailure(ConsumerPositions positions) {
@@ -30,34 +30,35 @@ final class SeeksAfterFailure {
     }
 
     /** This library has moved the consumer after the failure, so each later seek is one of the application. */
-    void putBack(TopicPartition partition, long start, long end) {
-        passed.put(partition, new Passed(start, end));
+    void putBack(TopicPartition partition, long start) {
+        starts.put(partition, start);
     }
 
     /** No seek stays in this partition. */
     void forget(TopicPartition partition) {
-        passed.remove(partition);
+        starts.remove(partition);
     }
 
     void clear() {
-        passed.clear();
+        starts.clear();
     }
 
-    /** {@return whether the application has sought to an offset before or behind the failed transaction} */
+    /** {@return whether the application has sought to an earlier offset, or to the beginning or the end} */
     boolean hasLeft(Consumer<?, ?> consumer, TopicPartition partition) {
-        Passed range = passed.get(partition);
-        if (range == null || !positions.hasSought(consumer, partition)) {
+        Long start = starts.get(partition);
+        if (start == null || !positions.hasSought(consumer, partition)) {
             return false;
         }
         Position position = positions.position(consumer, partition);
-        if (position == null || position.offset() < range.start || position.offset() >= range.end) {
+        if (position == null || position.offset() < start) {
             return true;
         }
-        if (position.offset() > range.start && warnings.allows(Passed.class, System.nanoTime())) {
+        if (position.offset() > start && warnings.allows(SeeksAfterFailure.class, System.nanoTime())) {
             LOG.warn(
-                    "ignores the seek to the offset {} of {}, which lies within a failed transaction. Its records come"
-                            + " again unless they are committed, so delete that seek. To skip all records before an"
-                            + " offset on purpose, commit it with commitSync.",
+                    "ignores the seek to the offset {} of {}, because it follows a failed transaction. The records"
+                            + " of that transaction come again unless they are committed, so delete that seek. To skip"
+                            + " one record, leave it out when it comes again. To skip all records before an offset,"
+                            + " pass that offset to commitSync.",
                     position.offset(),
                     partition);
         }

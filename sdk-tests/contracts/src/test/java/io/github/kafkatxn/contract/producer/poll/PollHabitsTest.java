@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.producer.poll.Payer.Mishap;
+import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.producer.Transaction;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,27 +22,59 @@ import org.apache.kafka.common.errors.RecordDeserializationException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What programs do after a failure, from their time with a plain consumer, neither loses nor repeats records. */
 @WithKafka(properties = PollFixture.NO_DELAY)
 class PollHabitsTest extends PollFixture {
-    /** Only a seek behind all records skips them. */
+    /** With offset 3, the program seeks past the last record, and the outputs of the earlier ones are aborted. */
     @ParameterizedTest
     @CsvSource({
-        "ABORT, 1, a b c",
-        "ABORT, 2, a b c",
-        "DOUBT_NOT_COMMITTED, 1, a b c",
-        "DOUBT_COMMITTED, 0, a b c",
-        "DOUBT_COMMITTED, 2, a b c",
-        "ABORT, 3, ''"
+        "ABORT, 1",
+        "ABORT, 2",
+        "ABORT, 3",
+        "DOUBT_NOT_COMMITTED, 1",
+        "DOUBT_NOT_COMMITTED, 3",
+        "DOUBT_COMMITTED, 0",
+        "DOUBT_COMMITTED, 2",
+        "DOUBT_COMMITTED, 3"
     })
-    void aSeekToARecordOfTheFailedTransactionPaysEachOrderOnce(Mishap fault, long offset, String payments) {
+    void aSeekToARecordOfTheFailedTransactionOrBehindItPaysEachOrderOnce(Mishap fault, long offset) {
         payer.order("a", "b", "c");
         payer.start("assign").meet(fault);
 
         payer.consumer.seek(ORDERS, offset);
 
-        payer.assertPays(payments.isEmpty() ? new String[0] : payments.split(" "));
+        payer.assertPays("a", "b", "c");
+    }
+
+    /** The program seeks past its bad record, and leaves it out if it comes again. */
+    @ParameterizedTest
+    @ValueSource(strings = {"assign", "classic", "consumer"})
+    void aSeekPastABadRecordThatIsTheLastOfItsPartitionSkipsNoOtherOne(String membership) {
+        payer.order("a", "b", "bad");
+        payer.start(membership);
+        try (var transaction = payer.begin()) {
+            payer.repeatUntil(
+                    () -> pay(transaction, transaction.poll(payer.consumer, POLL)),
+                    () -> !payer.consumer.assignment().isEmpty() && payer.consumer.position(ORDERS) == 3);
+        }
+
+        payer.consumer.seek(ORDERS, 3);
+
+        try (var log = new CapturedLog();
+                var transaction = payer.begin()) {
+            List<ConsumerRecord<String, String>> again = new ArrayList<>();
+            payer.repeatUntil(
+                    () -> transaction.poll(payer.consumer, POLL).forEach(again::add), () -> again.size() == 3);
+            pay(transaction, again.subList(0, 2));
+            transaction.commit().orElseThrow();
+            assertThat(log.lines("ignores the seek"))
+                    .singleElement()
+                    .asString()
+                    .contains("3 of orders-0", "commitSync");
+        }
+        payer.assertPays("a", "b");
     }
 
     /** An aborted record and its marker lie between that position and the first record. */
@@ -90,14 +123,17 @@ class PollHabitsTest extends PollFixture {
         payer.repeatUntil(payer::step, () -> payer.payments().equals(List.of("a")));
     }
 
-    @Test
-    void aCommittedOffsetSkipsAPartOfTheFailedTransaction() {
+    /** The warning about a seek gives this advice. */
+    @ParameterizedTest
+    @CsvSource({"1, b c d", "3, d"})
+    void aCommittedOffsetSkipsRecordsOfTheFailedTransaction(long offset, String payments) {
         payer.order("a", "b", "c");
         payer.start("assign").meet(Mishap.ABORT);
 
-        payer.consumer.commitSync(Map.of(ORDERS, new OffsetAndMetadata(1)));
+        payer.consumer.commitSync(Map.of(ORDERS, new OffsetAndMetadata(offset)));
 
-        payer.assertPays("b", "c");
+        payer.order("d");
+        payer.assertPays(payments.split(" "));
     }
 
     /** With the new group protocol, a seek throws on an interrupted thread. */

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A failure moves the consumer back at once, and a seek of the program between two transactions is obeyed. */
+/** A failure moves the consumer back at once, and a seek of the program is obeyed unless it skips a failure. */
 @WithKafka(properties = PollFixture.NO_DELAY)
 class PollSeeksTest extends PollFixture {
     /** The program stops directly after the failure, and its consumer commits its positions when it closes. */
@@ -95,8 +95,8 @@ class PollSeeksTest extends PollFixture {
     }
 
     @ParameterizedTest
-    @CsvSource({"ABORT, 2, a", "ABORT, 0, a a b", "DOUBT_NOT_COMMITTED, 2, a", "DOUBT_NOT_COMMITTED, -1, a a b"})
-    void aSeekAfterAFailureIsObeyed(Mishap fault, long offset, String payments) {
+    @CsvSource({"ABORT, 2, a b", "ABORT, 0, a a b", "DOUBT_NOT_COMMITTED, 2, a b", "DOUBT_NOT_COMMITTED, -1, a a b"})
+    void afterAFailureASeekBackIsObeyedButNoSeekForward(Mishap fault, long offset, String payments) {
         payer.start("assign").orderAndPay("a");
         payer.order("b");
         payer.meet(fault);
