@@ -137,6 +137,9 @@ final class CurrentClient<K, V> {
         ProducerSettings settings = old.settings();
         // First, because the owner of an open transaction learns only later that this call has failed its commit.
         state.unreadFailures.replacementBegins();
+        if (old.checkReady().isSuccess()) {
+            state.pauses.reset(); // An idle import replaces its client before each run, and no twin has fenced it.
+        }
         old.close(SHORT_CLOSE)
                 .error()
                 .ifPresent(error -> LOG.warn("{}: {}", settings.transactionalId(), error.description()));

@@ -21,7 +21,7 @@ class ReplacementPausesTest {
 
         pauses.newClientUsed();
         pass(5);
-        pauses.committed();
+        pauses.reset();
         pass(5);
 
         assertThat(pauses.next(CALL_TIMEOUT)).isZero();
@@ -44,7 +44,7 @@ class ReplacementPausesTest {
     void aCommitForgetsTheWastedTime() {
         pauses.newClientUsed();
         pass(3600);
-        pauses.committed();
+        pauses.reset();
         pauses.newClientUsed();
         pass(1);
 

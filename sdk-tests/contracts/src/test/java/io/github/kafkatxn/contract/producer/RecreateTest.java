@@ -3,6 +3,7 @@ package io.github.kafkatxn.contract.producer;
 import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.retry;
+import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,9 +18,11 @@ import io.github.kafkatxn.result.TxnResult;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** {@code recreate()} replaces the client of one producer object. The fixture checks that no client stays open. */
 @OnCluster(REFERENCE)
@@ -62,6 +65,51 @@ class RecreateTest extends ProducerFixture {
         }
 
         assertCanCommit(producer);
+    }
+
+    /** An idle import does this before each run. With pauses, the time would nearly double in each round. */
+    @Test
+    @Timeout(60)
+    void aClientThatIsStillReadyIsReplacedWithoutAPause() {
+        var producer = ready(settings());
+
+        for (int run = 0; run < 25; run++) {
+            recreate(producer).beginTransaction().orElseThrow().close();
+        }
+
+        assertCanCommit(producer);
+    }
+
+    /** Without a pause, two instances with one id would fence each other before either commits. */
+    @Test
+    void aClientThatIsFencedBeforeItsFirstCommitIsReplacedAfterAPause() {
+        String out = topic("out");
+        var producer = ready(settings());
+        cluster()
+                .faults()
+                .on(ApiKey.END_TXN)
+                .transactionalId(producer.settings().transactionalId())
+                .everyTime()
+                .answerWith(Errors.PRODUCER_FENCED);
+
+        eventually("a pause").until(() -> {
+            assertThat(beginWithRecord(producer, out, "fenced").commit().action())
+                    .contains(Action.RECREATE);
+            return pausesInRecreate(producer);
+        });
+    }
+
+    /** A short pause can escape this method, but each one makes the next ones longer. */
+    private boolean pausesInRecreate(TransactionalProducer<String, String> producer) throws InterruptedException {
+        Thread replacer = Thread.ofPlatform().start(() -> recreate(producer));
+        boolean paused = false;
+        while (!replacer.join(Duration.ofMillis(1))) {
+            paused |= replacer.getState() == Thread.State.TIMED_WAITING
+                    && Stream.of(replacer.getStackTrace())
+                            .anyMatch(call -> call.getClassName().endsWith(".CurrentClient")
+                                    && call.getMethodName().equals("pause"));
+        }
+        return paused;
     }
 
     @Test
