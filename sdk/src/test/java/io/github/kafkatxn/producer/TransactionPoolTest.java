@@ -23,7 +23,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RoundRobinPartitioner;
 import org.apache.kafka.common.errors.SerializationException;
 import org.apache.kafka.common.serialization.StringSerializer;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -181,21 +180,16 @@ class TransactionPoolTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "acks, all, 8388608",
-        "max.request.size, 20000000, 20000000",
-        "buffer.memory, 100000, 100000",
-        "batch.size, 65536,"
-    })
-    void theBufferIsSmallUnlessTheApplicationNeedsAnother(String name, String value, @Nullable String buffer) {
+    @CsvSource({"acks, all, 16384", "batch.size, 65536, 65536"})
+    void recordBatchesAndBufferHaveKafkasSizesUnlessTheApplicationSetsThem(String name, String value, String batch) {
         var properties = SETTINGS.toBuilder()
                 .property(name, value)
                 .build()
                 .forPool("pool/x", 3)
                 .properties();
 
-        assertThat(String.valueOf(properties.get("buffer.memory"))).isEqualTo(String.valueOf(buffer));
-        assertThat(properties.get("batch.size")).hasToString("65536");
+        assertThat(properties).doesNotContainKey("buffer.memory");
+        assertThat(properties.get("batch.size")).hasToString(batch);
     }
 
     @Test

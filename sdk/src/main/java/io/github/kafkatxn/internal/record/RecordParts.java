@@ -27,6 +27,9 @@ public final class RecordParts {
     /** Hardly any topic has a smaller {@code max.message.bytes}. */
     private static final int LARGE_BYTES = 8_000;
 
+    /** The delivery timeout of a record includes its wait behind the earlier ones of its partition. */
+    private static final int PART_BYTES = 2 << 20;
+
     private final int alwaysValidBytes;
     private final int exactParts;
     private final int mostParts;
@@ -90,15 +93,18 @@ public final class RecordParts {
         return () -> metric != null && metric.metricValue() instanceof Double splits ? splits : 0;
     }
 
-    /** {@return the parts of these records} */
+    /** {@return the parts of these records} A part also ends as soon as it has 2 MiB. */
     public List<List<ProducerRecord<byte[], byte[]>>> divide(List<ProducerRecord<byte[], byte[]>> records) {
         List<List<ProducerRecord<byte[], byte[]>>> parts = new ArrayList<>();
         int from = 0;
+        long bytes = 0;
         for (int i = 0; i < records.size(); i++) {
-            if (add(records.get(i))) {
+            if (add(records.get(i)) || bytes >= PART_BYTES) {
                 parts.add(records.subList(from, i));
                 from = i;
+                bytes = 0;
             }
+            bytes += RecordSize.of(records.get(i));
         }
         parts.add(records.subList(from, records.size()));
         return parts;

@@ -42,6 +42,18 @@ class RecordPartsTest {
         assertThat(parts).hasSize(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource({"a:3000000, 1", "a:1000000 b:1000000 a:1000000, 1", "a:1500000 b:1500000 a:900000 b:900000 a:900000, 2"
+    })
+    void aPartEndsAsSoonAsItHasTwoMebibytes(String sizes, int expected) {
+        List<ProducerRecord<byte[], byte[]>> records = records(sizes);
+
+        var parts = RecordParts.forFirstAttempt().divide(records);
+
+        assertThat(parts).hasSize(expected);
+        assertThat(parts.stream().flatMap(List::stream)).containsExactlyElementsOf(records);
+    }
+
     @Test
     void theNumberOfPartsIsLimited() {
         List<ProducerRecord<byte[], byte[]>> manyTopics = IntStream.range(0, 200)

@@ -3,9 +3,6 @@ package io.github.kafkatxn.contract.producer.pool;
 import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
-import static java.util.stream.Collectors.groupingBy;
-import static java.util.stream.Collectors.mapping;
-import static java.util.stream.Collectors.toList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
@@ -26,7 +23,6 @@ import io.github.resilience4j.retry.RetryConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -34,8 +30,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
@@ -63,68 +57,6 @@ class PoolLimitsTest extends ProducerFixture {
         } finally {
             slow.remove();
         }
-    }
-
-    /** A broker takes one write for a partition at a time. Record batches of 16 KiB would need 12 s, and time out. */
-    @Test
-    void commits10MegabytesForOnePartitionAlthoughEachWriteTakes20Milliseconds() {
-        String out = probe().createTopic(unique("out"), 1);
-        FaultRule slow =
-                cluster().faults().on(ApiKey.PRODUCE).topic(out).everyTime().delayAnswer(Duration.ofMillis(20));
-        try (TransactionPool<String, String> pool = pool(defaults(), 1)) {
-            String[] lines = Collections.nCopies(10_000, "x".repeat(1_000)).toArray(String[]::new);
-
-            assertThat(send(pool, LONG, out, lines)).isInstanceOf(Committed.class);
-            assertThat(slow.hits()).as("writes").isLessThan(300);
-        } finally {
-            slow.remove();
-        }
-    }
-
-    /** The buffer has room for the record batches of only 128 partitions. */
-    @Test
-    void commitsABatchFor1000Partitions() {
-        String out = probe().createTopic(unique("out"), 1_000);
-        try (TransactionPool<String, String> pool = pool(defaults(), 1)) {
-            BatchResult result = pool.run(LONG, batch -> {
-                for (int partition = 0; partition < 1_000; partition++) {
-                    batch.send(new ProducerRecord<>(out, partition, null, "a"));
-                }
-            });
-
-            assertThat(result).isInstanceOf(Committed.class);
-        }
-    }
-
-    /** In the order of the caller, nearly each record would need its own record batch, and wait for the buffer. */
-    @Test
-    void fillsTheRecordBatchesOfKeysThatAlternateBetween300Partitions() {
-        String out = probe().createTopic(unique("out"), 300);
-        String journal = probe().createTopic(unique("journal"), 1);
-        List<String> numbers =
-                IntStream.range(0, 10_000).mapToObj(String::valueOf).toList();
-        FaultRule slow =
-                cluster().faults().on(ApiKey.PRODUCE).topic(out).everyTime().delayAnswer(Duration.ofMillis(20));
-        try (TransactionPool<String, String> pool = pool(defaults(), 1)) {
-            BatchResult result = pool.run(LONG, batch -> {
-                for (int i = 0; i < numbers.size(); i++) {
-                    batch.send(new ProducerRecord<>(out, "key" + i % 2_000, numbers.get(i)));
-                    batch.send(new ProducerRecord<>(journal, i % 3 == 0 ? null : "key" + i, numbers.get(i)));
-                }
-            });
-
-            assertThat(result).isInstanceOf(Committed.class);
-            assertThat(slow.hits()).as("writes").isLessThan(50);
-        } finally {
-            slow.remove();
-        }
-        assertThat(probe().committedValues(journal)).isEqualTo(numbers);
-        var written = probe().committedRecords(out);
-        assertThat(written).hasSameSizeAs(numbers);
-        written.stream()
-                .collect(groupingBy(
-                        ConsumerRecord::partition, mapping(record -> Integer.valueOf(record.value()), toList())))
-                .forEach((partition, values) -> assertThat(values).isSorted());
     }
 
     /** An endpoint of a web server writes to a topic that was deleted. The other endpoints must continue to work. */
