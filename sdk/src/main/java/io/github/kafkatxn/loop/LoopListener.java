@@ -24,9 +24,11 @@ public interface LoopListener {
      * <p>If the previous owner has died in a transaction and does not restart, a load that reads its outputs waits
      * until the brokers abort that transaction. All partitions of the new owner wait too, and so does its stop.
      *
-     * <p>After a rebalance with the classic protocol, each instance loads all its partitions again. Each load must
-     * finish within {@code max.poll.interval.ms}. All of them together may take longer, because the loop polls between
-     * them. If the load of a partition is too slow three times in a row, the loop stops.
+     * <p>With the classic protocol and its default assignor, each instance loads all its partitions again after each
+     * rebalance. With {@code CooperativeStickyAssignor} as its {@code partition.assignment.strategy}, or with
+     * {@code group.protocol=consumer}, it loads only its new partitions. Each load must finish within
+     * {@code max.poll.interval.ms}. All of them together may take longer, because the loop polls between them. If the
+     * load of a partition is too slow three times in a row, the loop stops.
      *
      * @param partition the partition
      * @param offset where the loop begins. It can be above the last offset of {@link #onCommitted}, if only transaction

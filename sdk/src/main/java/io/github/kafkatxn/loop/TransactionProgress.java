@@ -29,6 +29,12 @@ final class TransactionProgress {
 
     boolean isInWork;
 
+    /** The position of the record whose attempt has aborted the transaction; empty if the loop does not know one. */
+    String failedRecord = "";
+
+    /** The duration of that attempt. */
+    Duration failedAttempt = Duration.ZERO;
+
     Duration duration() {
         return Duration.ofNanos(System.nanoTime() - budget.startNanos());
     }

@@ -39,7 +39,7 @@ class ReadmeTest {
     /** The classes whose code the guides quote. */
     private static final Pattern CODE = Pattern.compile(
             "(ReadmeCode|MigrationCode|InDoubtCommitTest|PayOrdersInDoubtTest|Transfers"
-                    + "|OneTransfer|PaymentService|PaymentProcessor|PaymentLoop|ListApp|Numbering"
+                    + "|OneTransfer|PaymentService|PaymentProcessor|PaymentLoop|ListApp|Numbering|LoopStateGuideTest"
                     + "|ShareWorker|ShareWorkerMockTest|PayOrders|PayOrdersWithKafkaProducer|PayOrdersWithOwnPolls|ProducerRecipesTest|BadRecordGuideTest"
                     + "|Bank|BookedIds|TransferRequests|FailoverGuideTest|BankOnMySqlContract"
                     + "|LocalKafka|OrderController|PaymentsApplication|SerdesContract|SerdesGuideTest|DatabaseTest"

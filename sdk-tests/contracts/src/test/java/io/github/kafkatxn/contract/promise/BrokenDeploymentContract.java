@@ -45,6 +45,23 @@ abstract class BrokenDeploymentContract extends PromiseFixture {
     @EnumSource(
             mode = EXCLUDE,
             names = {"LIST_LOOP", "POLL"})
+    @Tag("client-side")
+    void aTransformThatAlwaysThrowsCostsOnlyTheLimitOfLetters(ApplicationKind kind) {
+        Topics topics = topics(3);
+        feedAll(topics, 100);
+
+        assertLimited(topics, withDefaults(kind, topics).maxAttempts(2).on(topics.input(), (record, outputs) -> {
+            topics.copy().transform(record, outputs);
+            if (broken) {
+                throw new IllegalStateException("a bug");
+            }
+        }));
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            mode = EXCLUDE,
+            names = {"LIST_LOOP", "POLL"})
     @Tag("exhaustive")
     void outputsThatTheirTopicRefusesCostOnlyTheLimitOfLetters(ApplicationKind kind) {
         Topics topics = topics(3);

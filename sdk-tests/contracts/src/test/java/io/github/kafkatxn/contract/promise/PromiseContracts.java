@@ -11,6 +11,10 @@ public abstract class PromiseContracts {
     class FailingCode extends FailingCodeContract {}
 
     @Nested
+    @Tag("client-side")
+    class Attempts extends AttemptsContract {}
+
+    @Nested
     public class Positions extends PositionsContract {}
 
     @Nested

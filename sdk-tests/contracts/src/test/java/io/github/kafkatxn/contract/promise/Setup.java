@@ -31,6 +31,7 @@ final class Setup {
     Optional<String> instance = Optional.empty();
     Optional<String> deadLetterTopic = Optional.empty();
     Optional<Duration> loopCallTimeout = Optional.empty();
+    Optional<Integer> maxAttempts = Optional.empty();
     Optional<Integer> maxDeadLettersInARow = Optional.empty();
     Optional<LoopListener> loopListener = Optional.empty();
     IntConsumer bulkCall = records -> {};
@@ -79,6 +80,12 @@ final class Setup {
     Setup deadLetterTopic(String topic) {
         deadLetterTopic = Optional.of(topic);
         return this;
+    }
+
+    /** A kind without dead letters ignores the number. */
+    Setup maxAttempts(int attempts) {
+        maxAttempts = Optional.of(attempts);
+        return ifProcessor(builder -> builder.maxAttempts(attempts));
     }
 
     Setup maxDeadLettersInARow(int letters) {
