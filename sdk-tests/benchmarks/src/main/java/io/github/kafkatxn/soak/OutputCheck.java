@@ -1,136 +1,153 @@
 package io.github.kafkatxn.soak;
 
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.IntegerDeserializer;
-import org.apache.kafka.common.serialization.StringDeserializer;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
 
-/** Reads the committed outputs and dead letters of one group with a plain consumer, and checks them. */
-final class OutputCheck implements Runnable {
-    private final String bootstrapServers;
-    private final String output;
-    private final String deadLetters;
-    private final BitSet outputsSeen = new BitSet();
-    private final BitSet deadLettersSeen = new BitSet();
-    private final int[] lastOfKey = new int[SoakRecord.KEYS];
-    private final AtomicLong longestWait = new AtomicLong();
-    private final AtomicInteger seen = new AtomicInteger();
-    private int duplicated;
-    private int reordered;
-    private volatile boolean stopped;
-
-    OutputCheck(String bootstrapServers, String output, String deadLetters) {
-        this.bootstrapServers = bootstrapServers;
-        this.output = output;
-        this.deadLetters = deadLetters;
-    }
-
-    @Override
-    public void run() {
-        Map<String, Object> properties = Map.of(
-                "bootstrap.servers", bootstrapServers,
-                "isolation.level", "read_committed",
-                "auto.offset.reset", "earliest");
-        try (var consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new IntegerDeserializer())) {
-            List<TopicPartition> partitions = new ArrayList<>();
-            for (String topic : List.of(output, deadLetters)) {
-                consumer.partitionsFor(topic)
-                        .forEach(info -> partitions.add(new TopicPartition(topic, info.partition())));
-            }
-            consumer.assign(partitions);
-            while (!stopped) {
-                consumer.poll(Duration.ofMillis(200)).forEach(this::check);
-            }
-        }
-    }
-
-    private void check(ConsumerRecord<String, Integer> record) {
-        int value = record.value();
-        BitSet seenValues = record.topic().equals(output) ? outputsSeen : deadLettersSeen;
-        if (seenValues.get(value)) {
-            duplicated++;
-            return;
-        }
-        seenValues.set(value);
-        if (record.topic().equals(output)) {
-            int key = value / SoakRecord.MAX_OUTPUTS % SoakRecord.KEYS;
-            if (value < lastOfKey[key]) {
-                reordered++;
-            }
-            lastOfKey[key] = value;
-        }
-        longestWait.accumulateAndGet(System.currentTimeMillis() - record.timestamp(), Math::max);
-        seen.incrementAndGet();
-    }
-
-    int seen() {
-        return seen.get();
-    }
-
-    /** {@return how long a record has waited at most since the last call, from its creation until it was read here} */
-    Duration takeLongestWait() {
-        return Duration.ofMillis(longestWait.getAndSet(0));
-    }
-
-    void stop() {
-        stopped = true;
-    }
-
-    /**
-     * Compares the outputs with the input. The thread of this check must have ended.
-     *
-     * @param records the number of input records
-     */
-    Result result(int records) {
-        int lost = 0;
-        int discarded = 0;
-        for (int i = 0; i < records; i++) {
-            SoakRecord record = new SoakRecord(i);
-            for (int output = 0; output < record.outputs(); output++) {
-                boolean found = outputsSeen.get(record.outputValue(output));
-                lost += found || record.isBad() ? 0 : 1;
-                discarded += found && record.isBad() ? 1 : 0;
-            }
-            lost += record.isBad() && !deadLettersSeen.get(i) ? 1 : 0;
-        }
-        return new Result(lost, duplicated, reordered, discarded);
-    }
-
-    /** {@return how many outputs and dead letters the input records should have} */
-    static int expected(int records) {
-        int expected = 0;
-        for (int i = 0; i < records; i++) {
-            SoakRecord record = new SoakRecord(i);
-            expected += record.isBad() ? 1 : record.outputs();
-        }
-        return expected;
-    }
-
-    /**
-     * The number of outputs and dead letters that are wrong.
-     *
-     * @param lost missing
-     * @param duplicated committed again
-     * @param reordered committed after a later output with the same key
-     * @param discarded committed although the transform threw afterwards
-     */
-    record Result(int lost, int duplicated, int reordered, int discarded) {
-        boolean isCorrect() {
-            return lost + duplicated + reordered + discarded == 0;
-        }
+/**
+ * Counts the committed outputs of one copy of a program. Thread-safe.
+ *
+ * <p>No wait decides that a record is lost. It is lost if the reader has seen a record with the same key that the
+ * program must have written later. Until then it is only late.
+ */
+final class OutputCheck {
+    enum Harm {
+        LOST,
+        DOUBLED,
+        REORDERED,
+        STALLED,
+        STOPPED;
 
         @Override
         public String toString() {
-            return "lost " + lost + ", duplicated " + duplicated + ", reordered " + reordered
-                    + ", outputs of failed transforms " + discarded;
+            return name().toLowerCase(Locale.ROOT);
         }
+    }
+
+    private final ProgramCopy copy;
+    private final Set<OrderHalf> seen = new HashSet<>();
+    private final Map<String, Integer> highestOfKey = new HashMap<>();
+    private final SortedSet<Integer> doubled = new TreeSet<>();
+    private final SortedSet<Integer> reordered = new TreeSet<>();
+    private final List<String> stops = new ArrayList<>();
+
+    /** For each request that is known to be committed, the first order that began after its commit. */
+    private final Map<Integer, Integer> firstLaterOrder = new HashMap<>();
+
+    private long longestGapMillis;
+    private int lastPosition = -1;
+    private int secondsWithoutProgress;
+    private boolean stalled;
+
+    OutputCheck(ProgramCopy copy) {
+        this.copy = copy;
+    }
+
+    ProgramCopy copy() {
+        return copy;
+    }
+
+    /**
+     * Counts a committed record.
+     *
+     * @param nextOrder an order that does not exist yet
+     * @param gapMillis the time since the order of this record
+     */
+    synchronized void read(OrderHalf half, int nextOrder, long gapMillis) {
+        if (!seen.add(half)) {
+            doubled.add(half.order());
+            return;
+        }
+        int highest = highestOfKey.merge(half.key(), half.order(), Math::max);
+        if (highest > half.order() && copy.program().keepsOrder()) {
+            reordered.add(half.order());
+        }
+        longestGapMillis = Math.max(longestGapMillis, gapMillis);
+        committed(half.order(), nextOrder); // The other half must exist, even if the request has no answer.
+    }
+
+    /** Notes that the order is committed, before {@code nextOrder} exists. */
+    synchronized void committed(int order, int nextOrder) {
+        firstLaterOrder.putIfAbsent(order, nextOrder);
+    }
+
+    synchronized void stopped(String reason) {
+        stops.add(reason);
+    }
+
+    /** {@return whether each key has an output of this order or a later one, or the copy has stalled or stopped} */
+    synchronized boolean isDoneWith(int order) {
+        return position() >= order || stalled || !stops.isEmpty();
+    }
+
+    /** Counts a second of waiting for this copy. A stall still counts if a later restart ends it. */
+    synchronized void waitedOneSecond(int patience) {
+        secondsWithoutProgress = position() > lastPosition ? 0 : secondsWithoutProgress + 1;
+        lastPosition = position();
+        stalled |= secondsWithoutProgress >= patience;
+    }
+
+    /** The slowest key counts, so that one partition which stands still is a stall. */
+    private int position() {
+        return highestOfKey.size() < 2 * OrderHalf.ACCOUNTS ? -1 : Collections.min(highestOfKey.values());
+    }
+
+    synchronized long longestGapMillis() {
+        return longestGapMillis;
+    }
+
+    synchronized void forgetGaps() {
+        longestGapMillis = 0;
+    }
+
+    synchronized boolean has(Harm harm) {
+        return switch (harm) {
+            case LOST -> !lost().isEmpty();
+            case DOUBLED -> !doubled.isEmpty();
+            case REORDERED -> !reordered.isEmpty();
+            case STALLED -> stalled;
+            case STOPPED -> !stops.isEmpty();
+        };
+    }
+
+    /** {@return one text for each harm, with its orders or its reasons} */
+    synchronized List<String> harms() {
+        List<String> harms = new ArrayList<>();
+        for (Harm harm : Harm.values()) {
+            if (has(harm)) {
+                Object details = switch (harm) {
+                    case LOST -> lost();
+                    case DOUBLED -> doubled;
+                    case REORDERED -> reordered;
+                    case STALLED -> "after order " + lastPosition;
+                    case STOPPED -> stops;
+                };
+                harms.add(harm + " " + details);
+            }
+        }
+        return harms;
+    }
+
+    private List<Integer> lost() {
+        int highest = highestOfKey.values().stream().reduce(0, Math::max);
+        return IntStream.range(0, highest)
+                .filter(order -> OrderHalf.of(order).stream().anyMatch(this::isLost))
+                .boxed()
+                .toList();
+    }
+
+    private boolean isLost(OrderHalf half) {
+        int later = copy.program().servesRequests()
+                ? firstLaterOrder.getOrDefault(half.order(), Integer.MAX_VALUE)
+                : half.order() + 1;
+        return !seen.contains(half) && highestOfKey.getOrDefault(half.key(), -1) >= later;
     }
 }

@@ -1,103 +1,167 @@
 package io.github.kafkatxn.soak;
 
-import io.github.kafkatxn.processor.ExactlyOnceProcessor;
-import io.github.kafkatxn.processor.Outputs;
-import io.github.kafkatxn.processor.StopReason;
-import io.github.kafkatxn.processor.Topic;
+import java.io.BufferedReader;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
-import java.net.InetAddress;
-import java.net.Socket;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Optional;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * One instance of the application, in its own process. It stops when its standard input ends. Until then it prints the
- * used heap every 30 seconds. If the processor stops earlier, the instance prints the reason.
+ * One instance of each copy. They share a process, so that a signal meets programs and controls at the same moment.
+ * Each line of the standard input is the number of orders that exist, and the end of that input stops the programs.
  */
 final class SoakInstance {
-    static final String MEMORY = "memory ";
-    static final String STOPPED = "stopped ";
-    static final Duration MEMORY_INTERVAL = Duration.ofSeconds(30);
+    static final String FIRST = "first";
+    static final String SECOND = "second";
+    static final String STARTED = "started";
+    static final String COMMITTED = "committed";
+    static final String STOPPED = "stopped";
 
-    private final Topic<String, Integer> output;
-    private final int otherSystem;
+    private static final Logger log = LoggerFactory.getLogger(SoakInstance.class);
+    private static final Duration STOP_TIMEOUT = Duration.ofMinutes(1);
 
-    private SoakInstance(Topic<String, Integer> output, int otherSystem) {
-        this.output = output;
-        this.otherSystem = otherSystem;
+    final String name;
+    final String bootstrapServers;
+    final String databaseUrl;
+
+    /** Earlier requests went to an instance that has crashed. */
+    final int firstRequest;
+
+    final SoakOptions options;
+    private int orders;
+    private volatile boolean running = true;
+
+    private SoakInstance(String[] args) {
+        name = args[0];
+        bootstrapServers = args[1];
+        databaseUrl = args[2];
+        firstRequest = Integer.parseInt(args[3]);
+        options = SoakOptions.parse(List.of(args).subList(4, args.length).toArray(String[]::new));
     }
 
     /**
-     * Runs the instance.
+     * Runs the instance. The second one runs only the members of groups.
      *
-     * @param args bootstrap servers, group, group protocol, input, output, dead-letter topic, port of the other system,
-     *     name of the instance
+     * @param args {@link #FIRST} or {@link #SECOND}, bootstrap servers, JDBC URL, the first request, and the arguments
+     *     of the soak
      */
-    public static void main(String[] args) throws Exception {
-        SoakInstance instance = new SoakInstance(SoakRecord.topic(args[4]), Integer.parseInt(args[6]));
-        ExactlyOnceProcessor processor = ExactlyOnceProcessor.builder(args[0], args[1])
-                .consumerProperty("group.protocol", args[2])
-                .on(SoakRecord.topic(args[3]), instance::transform)
-                .deadLetterTopic(args[5])
-                .build();
-        processor.start();
-        atEndOfInput(processor::stop);
-
-        Optional<StopReason> reason = Optional.empty();
-        while (reason.isEmpty()) {
-            reason = processor.awaitStop(MEMORY_INTERVAL);
-            printMemory();
-        }
-        if (!reason.get().isRequested()) {
-            System.out.println(STOPPED + reason.get());
-        }
-    }
-
-    static void atEndOfInput(Runnable stop) {
-        Thread input = new Thread(() -> stopAtEndOfInput(stop), "end-of-input");
-        input.setDaemon(true);
-        input.start();
-    }
-
-    private static void stopAtEndOfInput(Runnable stop) {
-        try {
-            while (System.in.read() >= 0) {
-                // The test sends no data. It only closes the stream.
+    public static void main(String[] args) throws IOException, InterruptedException {
+        SoakInstance instance = new SoakInstance(args);
+        List<Thread> programs = new ArrayList<>();
+        for (ProgramCopy copy : instance.options.copies()) {
+            if (instance.name.equals(FIRST) || copy.program().consumes()) {
+                programs.add(Thread.ofPlatform().name(copy.name()).start(() -> instance.run(copy)));
             }
-        } catch (IOException e) {
-            System.err.println("standard input: " + e);
         }
-        stop.run();
+        instance.readOrders();
+        long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
+        for (Thread program : programs) {
+            TimeUnit.NANOSECONDS.timedJoin(program, deadline - System.nanoTime());
+        }
+        Runtime.getRuntime().halt(0);
     }
 
-    static void printMemory() {
-        System.gc();
-        long heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
-        System.out.println(MEMORY + (heap >> 10));
+    private void run(ProgramCopy copy) {
+        try {
+            switch (copy.program()) {
+                case POLL -> new SdkPrograms(this, copy).poll();
+                case LOOP -> new SdkPrograms(this, copy).loop();
+                case RECORDLOOP -> new SdkPrograms(this, copy).recordLoop();
+                case PROCESSOR -> new SdkPrograms(this, copy).processor();
+                case IMPORT -> new SdkPrograms(this, copy).importOrders();
+                case OUTBOX -> new SdkPrograms(this, copy).outbox();
+                case POOL -> new SdkPrograms(this, copy).pool();
+                case PLAIN -> new PlainPrograms(this, copy).consume();
+                case PLAINIMPORT -> new PlainPrograms(this, copy).importOrders();
+                case PLAINPOOL -> new PlainPool(this, copy).serve();
+            }
+        } catch (Throwable e) {
+            stopped(copy, e);
+        }
     }
 
-    private void transform(ConsumerRecord<String, Integer> input, Outputs outputs) throws Exception {
-        SoakRecord record = new SoakRecord(input.value());
-        for (int i = 0; i < record.outputs(); i++) {
-            outputs.send(
-                    output,
-                    new ProducerRecord<>(output.name(), null, input.timestamp(), input.key(), record.outputValue(i)));
+    @SuppressWarnings("FutureReturnValueIgnored") // The clock needs only some later record.
+    private void readOrders() throws IOException {
+        var producer = SoakInput.producer(bootstrapServers);
+        var lines = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        System.out.println(STARTED);
+        for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+            int count = Integer.parseInt(line);
+            synchronized (this) {
+                orders = count;
+                notifyAll();
+            }
+            producer.send(new ProducerRecord<>(LoadClock.TOPIC, Integer.toString(count - 1)));
         }
-        if (record.isBad()) {
-            throw new IllegalArgumentException("bad record " + record);
+        synchronized (this) {
+            running = false;
+            notifyAll();
         }
-        work(record, otherSystem);
     }
 
-    static void work(SoakRecord record, int otherSystem) throws IOException, InterruptedException {
-        if (record.isSlow()) {
-            Thread.sleep(500);
+    boolean isRunning() {
+        return running;
+    }
+
+    /** Waits until this order exists. Returns the number of orders, or the argument if the instance stops. */
+    synchronized int awaitOrder(int order) throws InterruptedException {
+        while (running && orders <= order) {
+            wait();
         }
-        if (record.needsOtherSystem()) {
-            new Socket(InetAddress.getLoopbackAddress(), otherSystem).close();
+        return running ? orders : order;
+    }
+
+    /** The work for one order. */
+    interface Request {
+        void run(int order) throws Exception;
+    }
+
+    /** Runs the request for each new order, until the instance stops. */
+    void serve(Request request) throws Exception {
+        for (int order = firstRequest; awaitOrder(order) > order; order++) {
+            request.run(order);
+        }
+    }
+
+    /**
+     * Runs each request on a thread of its own, as a web server does. An account skips its orders while it has an open
+     * request. Otherwise a busy machine would build a queue in which each request misses its deadline.
+     */
+    void serveConcurrently(ProgramCopy copy, Request request) throws Exception {
+        Set<Integer> busyAccounts = ConcurrentHashMap.newKeySet();
+        serve(order -> {
+            int account = order % OrderHalf.ACCOUNTS;
+            if (busyAccounts.add(account)) {
+                Thread.ofVirtual().name(copy.name() + "-request-" + order).start(() -> {
+                    try {
+                        request.run(order);
+                        busyAccounts.remove(account);
+                    } catch (Throwable e) {
+                        stopped(copy, e);
+                    }
+                });
+            }
+        });
+    }
+
+    /** Acknowledges a request. */
+    void committed(ProgramCopy copy, int order) {
+        System.out.println(copy.name() + " " + COMMITTED + " " + order);
+    }
+
+    private void stopped(ProgramCopy copy, Throwable reason) {
+        if (running) { // Otherwise the stop has ended a wait for a broker.
+            log.error("{} has stopped", copy.name(), reason);
+            System.out.println(
+                    copy.name() + " " + STOPPED + " " + reason.toString().replaceAll("\\R", " "));
         }
     }
 }

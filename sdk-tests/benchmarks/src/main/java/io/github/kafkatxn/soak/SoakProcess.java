@@ -1,90 +1,105 @@
 package io.github.kafkatxn.soak;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
-/** The process of a {@link SoakInstance}. */
+/** The process of a {@link SoakInstance}. It ends with this JVM. */
 final class SoakProcess {
     private final Process process;
-    private final List<Integer> memoryKiB = new CopyOnWriteArrayList<>();
-    private final List<String> stops;
+    private final PrintStream input;
+    private final Path log;
+    private final CountDownLatch started = new CountDownLatch(1);
 
     /**
      * Starts an instance.
      *
-     * @param program has the main method
-     * @param arguments of the instance
-     * @param log receives its log
-     * @param stops receives the reason if the instance stops without a request
+     * @param reports receives each line that a program prints
      */
-    SoakProcess(Class<?> program, List<String> arguments, Path log, List<String> stops) throws IOException {
-        this.stops = stops;
+    SoakProcess(List<String> arguments, Path log, Consumer<String> reports) throws IOException {
+        this.log = log;
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx128m",
+                "-Xmx768m",
                 "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:-BytecodeVerificationRemote", // for a quicker start
+                "-XX:+ExitOnOutOfMemoryError",
+                "-XX:-UsePerfData",
                 "-Dbench.log=INFO",
-                "-Dbench.log.kafka=WARN",
+                "-Dbench.log.kafka=" + System.getProperty("bench.log.kafka", "ERROR"),
                 "-cp",
                 System.getProperty("java.class.path"),
-                program.getName()));
+                SoakInstance.class.getName()));
         command.addAll(arguments);
         process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
                 .start();
-        Thread reader = new Thread(this::readOutput, "output of " + log.getFileName());
-        reader.setDaemon(true);
-        reader.start();
+        // A frozen instance would not notice the end of its input.
+        Runtime.getRuntime().addShutdownHook(new Thread(process.toHandle()::destroyForcibly));
+        input = new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
+        Thread.ofPlatform().daemon().start(() -> readOutput(reports));
     }
 
-    private void readOutput() {
-        try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
-            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                if (line.startsWith(SoakInstance.MEMORY)) {
-                    memoryKiB.add(Integer.parseInt(line.substring(SoakInstance.MEMORY.length())));
+    private void readOutput(Consumer<String> reports) {
+        try (var lines = process.inputReader(StandardCharsets.UTF_8).lines()) {
+            lines.forEach(line -> {
+                if (line.equals(SoakInstance.STARTED)) {
+                    started.countDown();
                 } else {
-                    stops.add(line);
+                    reports.accept(line);
                 }
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            });
         }
     }
 
-    /** {@return the used heap after each garbage collection that the instance requested} */
-    List<Integer> memoryKiB() {
-        return memoryKiB;
+    void awaitStart() throws InterruptedException {
+        while (!started.await(1, TimeUnit.SECONDS)) {
+            requireAlive();
+        }
     }
 
-    void pause() throws Exception {
+    void requireAlive() {
+        if (!process.isAlive()) {
+            throw new IllegalStateException("the programs have ended with " + process.exitValue() + "; see " + log);
+        }
+    }
+
+    void announce(int orders) {
+        input.println(orders);
+    }
+
+    void freeze(int seconds) throws IOException, InterruptedException {
         signal("-STOP");
-    }
-
-    void resume() throws Exception {
+        TimeUnit.SECONDS.sleep(seconds);
         signal("-CONT");
     }
 
-    private void signal(String name) throws Exception {
-        new ProcessBuilder("kill", name, Long.toString(process.pid())).start().waitFor();
-    }
-
-    void kill() throws InterruptedException {
-        process.destroyForcibly().waitFor();
-    }
-
-    /** Lets the instance finish its records; kills it after a minute. */
-    void stop() throws Exception {
-        process.getOutputStream().close();
-        if (!process.waitFor(1, TimeUnit.MINUTES)) {
-            stops.add("an instance did not stop within a minute");
-            kill();
+    private void signal(String name) throws IOException, InterruptedException {
+        if (new ProcessBuilder("sh", "-c", "kill " + name + " " + process.pid())
+                        .start()
+                        .waitFor()
+                != 0) {
+            throw new IllegalStateException("could not send " + name + " to the programs; see " + log);
         }
+    }
+
+    /** Leaves the pipes open, so that the last reports still arrive. */
+    void kill() throws InterruptedException {
+        process.toHandle().destroyForcibly();
+        process.waitFor();
+    }
+
+    /** Lets the programs finish their transactions and leave their groups. */
+    void stop() throws InterruptedException {
+        input.close();
+        process.waitFor();
     }
 }
