@@ -178,12 +178,24 @@ public final class PartitionLog {
      * @return the record; empty if all records are older
      */
     public Optional<FoundOffset> firstWithTimestamp(long timestamp) {
-        return store.firstWithTimestamp(startOffset, timestamp).flatMap(batch -> find(batch, timestamp));
+        return firstWithTimestamp(startOffset, timestamp);
     }
 
-    /** {@return the record with the latest timestamp; empty if the log is empty} */
+    /** In the first batch, only deleted records may be late enough. The search then continues behind that batch. */
+    private Optional<FoundOffset> firstWithTimestamp(long from, long timestamp) {
+        return store.firstWithTimestamp(from, timestamp)
+                .flatMap(batch ->
+                        find(batch, from, timestamp).or(() -> firstWithTimestamp(batch.nextOffset(), timestamp)));
+    }
+
+    /**
+     * Finds the first record with the latest timestamp. As in Apache Kafka, this can be a record before the start
+     * offset, as long as its segment exists.
+     *
+     * @return the record; empty if the log is empty
+     */
     public Optional<FoundOffset> latestTimestamp() {
-        return store.withLatestTimestamp(startOffset).flatMap(batch -> find(batch, batch.maxTimestamp()));
+        return store.withLatestTimestamp().flatMap(batch -> find(batch, 0, batch.maxTimestamp()));
     }
 
     /** {@return the producers that have written to the partition} */
@@ -310,9 +322,9 @@ public final class PartitionLog {
         return added.baseOffset();
     }
 
-    private Optional<FoundOffset> find(RecordBatch batch, long timestamp) {
+    private static Optional<FoundOffset> find(RecordBatch batch, long from, long timestamp) {
         for (Record next : batch) {
-            if (next.offset() >= startOffset && next.timestamp() >= timestamp) {
+            if (next.offset() >= from && next.timestamp() >= timestamp) {
                 return Optional.of(new FoundOffset(next.offset(), next.timestamp(), batch.partitionLeaderEpoch()));
             }
         }

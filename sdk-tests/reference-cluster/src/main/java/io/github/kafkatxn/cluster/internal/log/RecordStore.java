@@ -126,9 +126,9 @@ final class RecordStore {
     }
 
     /** Finds the first batch with the latest timestamp. */
-    Optional<MutableRecordBatch> withLatestTimestamp(long from) {
+    Optional<MutableRecordBatch> withLatestTimestamp() {
         long latest = segments.stream().mapToLong(Segment::maxTimestamp).max().orElse(Long.MIN_VALUE);
-        return firstBatch(from, segment -> segment.maxTimestamp() == latest, latest);
+        return firstBatch(0, segment -> segment.maxTimestamp() == latest, latest);
     }
 
     /** Removes segments that contain only records before an offset. */

@@ -120,7 +120,20 @@ class LogReadTest {
         assertThat(partition.log.latestTimestamp()).contains(new FoundOffset(1, 30, 3));
         partition.led.deleteBefore(2);
         assertThat(partition.log.firstWithTimestamp(0)).contains(new FoundOffset(2, 20, 3));
-        assertThat(partition.log.latestTimestamp()).contains(new FoundOffset(3, 30, 3));
+        assertThat(partition.log.latestTimestamp())
+                .as("Apache Kafka ignores the start offset here")
+                .contains(new FoundOffset(1, 30, 3));
+    }
+
+    @Test
+    void searchForATimestampContinuesBehindABatchWhoseLateRecordIsDeleted() {
+        partition.produce(batch(90, 10, -80, 2), false);
+        append(30, 10);
+        partition.led.deleteBefore(1);
+        assertThat(partition.log.firstWithTimestamp(10)).contains(new FoundOffset(1, 10, 3));
+        assertThat(partition.log.firstWithTimestamp(20)).contains(new FoundOffset(2, 30, 3));
+        assertThat(partition.log.firstWithTimestamp(31)).isEmpty();
+        assertThat(partition.log.latestTimestamp()).contains(new FoundOffset(0, 90, 3));
     }
 
     @Test
