@@ -1,5 +1,6 @@
 package io.github.kafkatxn.cli;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,6 +11,9 @@ import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.apache.kafka.common.config.types.Password;
+import org.apache.kafka.common.security.JaasContext;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -94,6 +98,33 @@ class BadInputTest {
                         "sasl.jaas.config",
                         MODULE + " required username=\"a\" password=\"Zoë\";"));
         assertThat(config.secrets()).containsExactly("Zoë");
+    }
+
+    /** Kafka's tools load the file with {@code Utils.loadProps}. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            a"b\\c | write each backslash twice | a\\\\"b\\\\\\\\c
+            grün   | such as \\u00fc            | gr\\u00fcn
+            """)
+    void theAdviceGivesThisToolAndThoseOfKafkaThePassword(String password, String advice, String edited)
+            throws IOException {
+        String login = SASL + MODULE + " required username=\"a\" password=\"PASSWORD\";";
+        Path file = Files.writeString(folder.resolve("a"), login.replace("PASSWORD", password), ISO_8859_1);
+        Run.of("status --command-config " + file + flags).fails(Exit.FAILED, advice);
+
+        Files.writeString(file, login.replace("PASSWORD", edited), UTF_8);
+
+        assertThat(passwordIn(ClientConfig.read(file).properties())).isEqualTo(password);
+        assertThat(passwordIn(Utils.loadProps(file.toString()))).isEqualTo(password);
+    }
+
+    private static String passwordIn(Map<?, ?> properties) {
+        var login = new Password(String.valueOf(properties.get("sasl.jaas.config")));
+        return String.valueOf(JaasContext.loadClientContext(Map.of("sasl.jaas.config", login))
+                .configurationEntries()
+                .getFirst()
+                .getOptions()
+                .get("password"));
     }
 
     @Test

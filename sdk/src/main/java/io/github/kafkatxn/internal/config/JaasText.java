@@ -17,7 +17,7 @@ public final class JaasText {
     public static final String PROBLEM =
             "has a malformed sasl.jaas.config, or one with a login module that Kafka does not allow. Its form is:"
                     + " CLASS required username=\"NAME\" password=\"PASSWORD\"; with a backslash before each quotation"
-                    + " mark and each backslash of the password";
+                    + " mark and each backslash of the password. In a properties file, then write each backslash twice";
 
     private JaasText() {}
 
