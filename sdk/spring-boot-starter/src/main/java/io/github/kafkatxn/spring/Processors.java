@@ -96,19 +96,25 @@ public final class Processors implements SmartLifecycle {
                         || isRunBy(ancestor.getParent(), name));
     }
 
-    /** Spring Boot finds a variable with {@code CARD_PAYMENTS} only under a name with {@code card-payments}. */
     private static Binder binder(Environment environment, String name) {
+        return new Binder(
+                withDashedName(ConfigurationPropertySources.get(environment), name),
+                new PropertySourcesPlaceholdersResolver(environment));
+    }
+
+    /** Spring Boot finds a variable with {@code CARD_PAYMENTS} only under a name with {@code card-payments}. */
+    static List<ConfigurationPropertySource> withDashedName(Iterable<ConfigurationPropertySource> given, String name) {
         ConfigurationPropertyName prefix = prefix(name);
         ConfigurationPropertyName dashed = prefix.getParent()
                 .append(DataObjectPropertyName.toDashedForm(name).replaceAll("^[^a-z0-9]+|[^a-z0-9-]", ""));
         List<ConfigurationPropertySource> sources = new ArrayList<>();
-        for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+        for (ConfigurationPropertySource source : given) {
             sources.add(source);
             sources.add(key -> prefix.isAncestorOf(key)
                     ? source.getConfigurationProperty(dashed.append(key.subName(prefix.getNumberOfElements())))
                     : null);
         }
-        return new Binder(sources, new PropertySourcesPlaceholdersResolver(environment));
+        return sources;
     }
 
     /** {@return a name that is equal for {@code cardPayments}, {@code card-payments} and {@code CARDPAYMENTS}} */

@@ -1,0 +1,110 @@
+package io.github.kafkatxn.spring;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.env.EnumerablePropertySource;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+
+/**
+ * Refuses an environment variable for a Kafka property if Spring does not bind it. Spring binds
+ * {@code KAFKA_TXN_OUTBOX_NAME}, but it finds no new key of a map in a variable of that form. With
+ * {@code KAFKA_TXN_OUTBOX_PRODUCER_PROPERTIES_BOOTSTRAP_SERVERS}, the records would go to another cluster.
+ *
+ * <p>Such a variable passes if it overrides a key of a file, if a placeholder reads it, or if it names an outbox or a
+ * processor that only another application has. No message has a value, because a value can be a password.
+ */
+final class IgnoredVariables {
+    private static final Pattern KAFKA_PROPERTY = Pattern.compile(
+            "KAFKA_?TXN_(?<part>.+?)_(?<client>CLIENT|CONSUMER|PRODUCER)_?PROPERTIES_(?<key>.+)",
+            Pattern.CASE_INSENSITIVE);
+    private static final String TRIAL_VALUE = IgnoredVariables.class.getName();
+
+    private final List<ConfigurationPropertySource> sources = new ArrayList<>();
+
+    private IgnoredVariables(ApplicationContext context) {
+        ConfigurationPropertySources.get(context.getEnvironment()).forEach(sources::add);
+    }
+
+    static void refuse(ApplicationContext context, KafkaTxnProperties properties) {
+        var variables = new IgnoredVariables(context);
+        variables.refuse("pool", UnaryOperator.identity());
+        if (properties.outbox().name() != null) {
+            variables.refuse("outbox", UnaryOperator.identity());
+        }
+        for (String bean :
+                BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, ProcessorDefinition.class, true, false)) {
+            variables.refuse("processors." + letters(bean), all -> Processors.withDashedName(all, bean));
+        }
+    }
+
+    /** The operator adds the other spellings under which the starter binds this part. */
+    private void refuse(String part, UnaryOperator<List<ConfigurationPropertySource>> spellings) {
+        for (String variable : variables()) {
+            Matcher name = KAFKA_PROPERTY.matcher(variable);
+            if (!name.matches() || !letters(name.group("part")).equals(letters(part))) {
+                continue;
+            }
+            String client = part.startsWith("processors.") ? letters(name.group("client")) : "producer";
+            String map = "kafka-txn." + part + "." + client + "-properties";
+            if (!hasTrialValue(map, spellings.apply(withTrialValue(variable))) && !isInPlaceholder(variable)) {
+                String working = map.replace("-", "").replace('.', '_') + "_" + name.group("key");
+                throw new IllegalArgumentException("The variable " + variable + " has no effect, because Spring does"
+                        + " not bind that spelling. To apply it, name it " + working.toUpperCase(Locale.ROOT)
+                        + ". To keep a running service as it is, remove it. If your own code reads it, give it"
+                        + " another prefix");
+            }
+        }
+    }
+
+    private List<String> variables() {
+        return underlying(SystemEnvironmentPropertySource.class)
+                .flatMap(source -> Stream.of(source.getPropertyNames()))
+                .sorted()
+                .toList();
+    }
+
+    /** Whether Spring binds a variable also depends on the spelling of the files, so only a trial can show it. */
+    private List<ConfigurationPropertySource> withTrialValue(String variable) {
+        var trial = new SystemEnvironmentPropertySource(
+                StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME, Map.of(variable, TRIAL_VALUE));
+        return Stream.concat(Stream.ofNullable(ConfigurationPropertySource.from(trial)), sources.stream())
+                .toList();
+    }
+
+    private static boolean hasTrialValue(String map, List<ConfigurationPropertySource> sources) {
+        var bound = new Binder(sources).bind(map, Bindable.mapOf(String.class, String.class));
+        return bound.isBound() && bound.get().containsValue(TRIAL_VALUE);
+    }
+
+    private boolean isInPlaceholder(String variable) {
+        Pattern placeholder = Pattern.compile(Pattern.quote("${" + variable) + "[:}]");
+        return underlying(EnumerablePropertySource.class)
+                .flatMap(source ->
+                        Stream.of(source.getPropertyNames()).map(name -> String.valueOf(source.getProperty(name))))
+                .anyMatch(placeholder.asPredicate());
+    }
+
+    private <T> Stream<T> underlying(Class<T> type) {
+        return sources.stream()
+                .map(ConfigurationPropertySource::getUnderlyingSource)
+                .filter(type::isInstance)
+                .map(type::cast);
+    }
+
+    private static String letters(String name) {
+        return name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "");
+    }
+}
