@@ -16,6 +16,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -42,20 +44,35 @@ public record ImportFile(TransactionalProducer<String, String> producer, TopicPa
             if (args[1].equals("--first-start")) {
                 importer.firstStart();
             } else {
-                importer.run(() -> importer.importRest(Path.of(args[1]), complete, ""));
+                importer.run(() -> {
+                    OptionalLong size = importer.importRest(Path.of(args[1]), () -> complete, "");
+                    if (size.isEmpty()) {
+                        System.out.println("If the file is complete, add the argument --complete");
+                    }
+                });
             }
         }
     }
 
-    /** @param tag ends each key and each checkpoint, so that they can name the file */
-    void importRest(Path file, boolean complete, String tag) throws IOException {
+    /** Decides at the end of the file whether a last line without a line end is whole. */
+    interface LastLine {
+        boolean isWhole() throws IOException;
+    }
+
+    /**
+     * Imports the lines after the checkpoint.
+     *
+     * @param tag ends each key and each checkpoint, so that they can name the file
+     * @return the size of the file as it was read; empty if its last line waits
+     */
+    OptionalLong importRest(Path file, LastLine lastLine, String tag) throws IOException {
         try (var input = Files.newInputStream(file)) {
             var lines = new Lines(input, tag);
             String last = lastCheckpoint();
             lines.skipTo(last);
             System.out.println("Starting after line " + lines.count);
             long reported = System.nanoTime();
-            for (var records = lines.next(1000, complete); !records.isEmpty(); records = lines.next(1000, complete)) {
+            for (var records = lines.next(1000, lastLine); !records.isEmpty(); records = lines.next(1000, lastLine)) {
                 commit(records, last, lines.position());
                 last = lines.position();
                 if (System.nanoTime() - reported > 1_000_000_000) {
@@ -64,6 +81,7 @@ public record ImportFile(TransactionalProducer<String, String> producer, TopicPa
                 }
             }
             System.out.println("Finished after line " + lines.count);
+            return lines.lastLineWaits ? OptionalLong.empty() : OptionalLong.of(lines.bytes);
         }
     }
 
@@ -120,13 +138,19 @@ public record ImportFile(TransactionalProducer<String, String> producer, TopicPa
 
     /** Its position is the number of lines that it has read, and their checksum. */
     private static final class Lines {
+        // A file that was joined from several has a byte order mark for each part.
+        private static final Pattern MARKS = Pattern.compile("^\uFEFF+");
+
         private final InputStream input;
         private final String tag;
         private final CRC32C checksum = new CRC32C();
         private final ByteBuffer line = ByteBuffer.allocate(1 << 20); // Kafka's default limit for a record
         private ByteBuffer unread = ByteBuffer.allocate(0);
         private int previous;
+        private long imported;
         long count;
+        long bytes;
+        boolean lastLineWaits;
 
         Lines(InputStream input, String tag) {
             this.input = input;
@@ -137,28 +161,28 @@ public record ImportFile(TransactionalProducer<String, String> producer, TopicPa
             return count == 0 ? START : count + " " + checksum.getValue() + tag;
         }
 
-        List<ProducerRecord<String, String>> next(int most, boolean complete) throws IOException {
+        List<ProducerRecord<String, String>> next(int most, LastLine lastLine) throws IOException {
             var records = new ArrayList<ProducerRecord<String, String>>();
             // After the end of the file, further bytes could be the rest of a line.
             while (records.size() < most && previous >= 0) {
-                readLine(complete).ifPresent(text -> {
+                readLine(lastLine).ifPresent(text -> {
                     checksum.update((text + "\n").getBytes(UTF_8));
-                    records.add(new ProducerRecord<>("lines", ++count + tag, text));
+                    records.add(new ProducerRecord<>("lines", ++count + tag, withoutMarks(text)));
                 });
             }
             return records;
         }
 
         void skipTo(String checkpoint) throws IOException {
-            long imported = Long.parseLong(checkpoint.substring(0, checkpoint.indexOf(' ')));
-            while (count < imported && !next(1, true).isEmpty()) {}
+            imported = Long.parseLong(checkpoint.substring(0, checkpoint.indexOf(' ')));
+            while (count < imported && !next(1, () -> true).isEmpty()) {}
             if (!position().equals(checkpoint)) {
                 throw new IllegalStateException("The file does not begin with the " + imported
                         + " imported lines; it has the position " + position());
             }
         }
 
-        private Optional<String> readLine(boolean complete) throws IOException {
+        private Optional<String> readLine(LastLine lastLine) throws IOException {
             int next = read();
             if (next == '\n' && previous == '\r') {
                 next = read();
@@ -167,31 +191,41 @@ public record ImportFile(TransactionalProducer<String, String> producer, TopicPa
                 if (!line.hasRemaining()) {
                     throw new IOException("Line " + (count + 1) + tag + " has more than " + line.capacity() + " bytes");
                 }
+                if (next == 0 && count >= imported) { // UTF-16 can be valid UTF-8, but it has zeros.
+                    throw new IOException("Line " + (count + 1) + tag + " is not UTF-8 text: it has a zero byte."
+                            + " If the file is UTF-16, convert it, for example with iconv");
+                }
                 line.put((byte) next);
             }
             previous = next;
-            if (next < 0 && !complete && line.position() > 0) {
-                System.out.println("Line " + (count + 1) + " has no line end, so it waits. If the file is complete,"
-                        + " add the argument --complete");
+            if (next < 0 && line.position() > 0 && !lastLine.isWhole()) {
+                System.out.println("Line " + (count + 1) + " has no line end, so it waits");
+                lastLineWaits = true;
                 return Optional.empty();
             }
             String text = decodeLine();
-            return next < 0 && text.isEmpty() ? Optional.empty() : Optional.of(text);
+            return next < 0 && withoutMarks(text).isEmpty() ? Optional.empty() : Optional.of(text);
+        }
+
+        private static String withoutMarks(String text) {
+            return MARKS.matcher(text).replaceFirst("");
         }
 
         private String decodeLine() throws IOException {
             try {
                 String text = UTF_8.newDecoder().decode(line.flip()).toString();
-                return count == 0 && text.startsWith("\uFEFF") ? text.substring(1) : text; // a byte order mark
+                // The checksum is the same with and without a byte order mark at the start of the file.
+                return count == 0 && text.startsWith("\uFEFF") ? text.substring(1) : text;
             } catch (CharacterCodingException e) {
                 throw new IOException(
-                        "Line " + (count + 1) + tag + " is not UTF-8. Convert the file, for example" + " with iconv");
+                        "Line " + (count + 1) + tag + " is not UTF-8. Convert the file, for example with iconv");
             }
         }
 
         private int read() throws IOException {
             if (!unread.hasRemaining()) {
                 unread = ByteBuffer.wrap(input.readNBytes(8192));
+                bytes += unread.remaining();
             }
             return unread.hasRemaining() ? unread.get() & 0xff : -1;
         }

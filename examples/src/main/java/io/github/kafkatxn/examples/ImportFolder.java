@@ -1,6 +1,10 @@
 package io.github.kafkatxn.examples;
 
 import static io.github.kafkatxn.result.TxnResult.repeat;
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.SYNC;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
@@ -8,14 +12,22 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Imports each file of a folder exactly once, and moves it to the subfolder "done". */
-public record ImportFolder(ImportFile importer, Path folder, Path done) {
+/** Imports each file of a folder exactly once, and moves it through the subfolder "claimed" to "done". */
+public record ImportFolder(ImportFile importer, Path folder, Path claimed, Path done, Path sizes) {
+    private static final Duration QUIET = Duration.ofMinutes(1); // longer than a pause of a copy
+    private static final String UNREADABLE = "\uFFFD"; // Java's replacement for a byte that it cannot decode
+
     public static void main(String[] args) throws IOException {
         if (args.length != 2) {
             System.err.println("Arguments: BOOTSTRAP_SERVERS (--first-start | FOLDER)");
@@ -32,44 +44,131 @@ public record ImportFolder(ImportFile importer, Path folder, Path done) {
                 importer.firstStart();
             } else {
                 Path folder = Path.of(args[1]).toRealPath();
+                Path claimed = Files.createDirectories(folder.resolve("claimed"));
                 Path done = Files.createDirectories(folder.resolve("done"));
-                importer.run(new ImportFolder(importer, folder, done)::importAll);
+                Path sizes = Files.createDirectories(folder.resolve(".sizes"));
+                importer.run(new ImportFolder(importer, folder, claimed, done, sizes)::importAll);
             }
         }
     }
 
     private void importAll() throws IOException {
         String last = importer.lastCheckpoint();
-        if (!last.equals(ImportFile.START)) {
-            finish(last.split(" ", 3)[2]);
+        var problems = new ArrayList<String>();
+        for (Path file : list(folder)) {
+            claim(file, problems);
         }
-        for (String name : waitingFiles()) {
-            if (Files.exists(done.resolve(name))) {
-                throw new IllegalStateException(
-                        "A file " + name + " is already imported. Remove or rename the new one");
-            }
-            finish(name);
+        if (last.equals(ImportFile.START) || resume(last.split(" ", 3)[2])) {
+            importClaimed(problems);
+        }
+        checkSizes(problems);
+        if (!problems.isEmpty()) {
+            throw new IllegalStateException(String.join("\n", problems));
         }
     }
 
-    /** A crash can happen between any two of these steps. */
-    private void finish(String name) throws IOException {
-        if (!Files.exists(done.resolve(name))) {
-            System.out.println("Importing " + name);
-            importer.importRest(folder.resolve(name), true, " " + name);
-            Files.move(folder.resolve(name), done.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+    /** After this move, a second delivery with the same name cannot replace the file. */
+    private void claim(Path file, List<String> problems) throws IOException {
+        if (Files.exists(in(claimed, file)) || Files.exists(in(done, file))) {
+            problems.add(secondDelivery(file));
+        } else if (name(file).contains(UNREADABLE)) {
+            problems.add("The name " + file.toUri() + " is neither UTF-8 nor in the encoding of the locale. Rename it");
+        } else if (Files.isSymbolicLink(file) && !Files.readSymbolicLink(file).isAbsolute()) {
+            problems.add("A move would break the relative link " + file + ". Make it absolute");
+        } else {
+            Files.move(file, in(claimed, file), ATOMIC_MOVE);
         }
-        // Otherwise a power failure could undo the move after the checkpoint has forgotten the file.
-        writeToDisk(done);
-        writeToDisk(folder);
+    }
+
+    /** Continues with the file that the checkpoint names, and returns whether that file is done. */
+    private boolean resume(String name) throws IOException {
+        if (find(done, name).isPresent()) {
+            resetCheckpoint();
+            return true;
+        }
+        return finish(find(claimed, name).orElseThrow(() -> new NoSuchFileException(name)));
+    }
+
+    private void importClaimed(List<String> problems) throws IOException {
+        for (Path file : list(claimed)) {
+            if (Files.exists(in(done, file))) {
+                problems.add(secondDelivery(file));
+            } else if (!isQuiet(file) && !endsWithLineEnd(file)) {
+                System.out.println(name(file) + " has just changed and has no last line end, so a later run takes it");
+            } else if (!finish(file)) {
+                return; // The checkpoint has room for only one file.
+            }
+        }
+    }
+
+    /** Returns whether the file is done. A crash can happen between any two of these steps. */
+    private boolean finish(Path file) throws IOException {
+        System.out.println("Importing " + folder.relativize(file));
+        OptionalLong size = importer.importRest(file, () -> isQuiet(file), " " + name(file));
+        if (size.isEmpty() || size.getAsLong() != Files.size(file)) {
+            System.out.println(name(file) + " is still being written, so a later run continues it");
+            return false;
+        }
+        Files.writeString(in(sizes, file), Long.toString(size.getAsLong()), CREATE, TRUNCATE_EXISTING, SYNC);
+        Files.move(file, in(done, file), ATOMIC_MOVE);
+        resetCheckpoint();
+        return true;
+    }
+
+    private void resetCheckpoint() throws IOException {
+        // Otherwise a power failure could undo the moves after the checkpoint has forgotten the file.
+        for (Path directory : List.of(sizes, done, claimed, folder)) {
+            writeToDisk(directory);
+        }
         importer.commit(List.of(), importer.lastCheckpoint(), ImportFile.START);
     }
 
-    private List<String> waitingFiles() throws IOException {
-        try (var files = Files.list(folder)) {
-            return files.filter(Files::isRegularFile)
-                    .map(file -> file.getFileName().toString())
-                    .filter(name -> !name.startsWith("."))
+    /** A copy that has paused after a line end looks complete. Its writer then continues in "done". */
+    private void checkSizes(List<String> problems) throws IOException {
+        for (Path note : list(sizes)) {
+            Path file = in(done, note);
+            if (!Files.exists(file)) {
+                Files.delete(note);
+            } else if (Files.size(file) > Long.parseLong(Files.readString(note))) {
+                problems.add(file + " has grown, and only its first " + Files.readString(note)
+                        + " bytes are imported. Deliver the rest under a new name, and then remove this file");
+            }
+        }
+    }
+
+    private static String secondDelivery(Path file) {
+        return "A file " + name(file) + " is already imported or claimed. Remove or rename the new one, " + file;
+    }
+
+    private static boolean isQuiet(Path file) throws IOException {
+        return Files.getLastModifiedTime(file).toInstant().plus(QUIET).isBefore(Instant.now());
+    }
+
+    private static boolean endsWithLineEnd(Path file) throws IOException {
+        try (var input = Files.newInputStream(file)) {
+            input.skipNBytes(Math.max(0, Files.size(file) - 1));
+            int last = input.read();
+            return last == '\n' || last == '\r';
+        }
+    }
+
+    /** The locale C, as under cron, cannot read an umlaut. A URI reads the name as UTF-8. */
+    private static String name(Path file) {
+        String name = file.getFileName().toString();
+        return name.contains(UNREADABLE) ? new File(file.toUri()).getName() : name;
+    }
+
+    private static Path in(Path directory, Path file) {
+        return directory.resolve(file.getFileName());
+    }
+
+    private static Optional<Path> find(Path directory, String name) throws IOException {
+        return list(directory).stream().filter(file -> name(file).equals(name)).findFirst();
+    }
+
+    private static List<Path> list(Path directory) throws IOException {
+        try (var files = Files.list(directory)) {
+            return files.filter(file -> Files.isRegularFile(file) && !name(file).startsWith("."))
                     .sorted()
                     .toList();
         }

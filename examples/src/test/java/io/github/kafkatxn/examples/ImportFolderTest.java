@@ -1,6 +1,9 @@
 package io.github.kafkatxn.examples;
 
 import static io.github.kafkatxn.examples.ImportRuns.lines;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,10 +14,15 @@ import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.EndTxnRequestData;
@@ -22,9 +30,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The program of the guide "Import a folder". */
 @WithKafka(properties = "log.cleanup.policy=compact")
@@ -39,7 +50,7 @@ class ImportFolderTest {
         kafka = started;
         runs = new ImportRuns(ImportFolder.class, kafka.bootstrapServers(), folder);
         inbox = Files.createDirectory(folder.resolve("inbox"));
-        kafka.createTopics("lines", "folder-checkpoints");
+        kafka.createTopics("lines:1", "folder-checkpoints");
         ImportFolder.main(new String[] {kafka.bootstrapServers(), "--first-start"});
     }
 
@@ -61,7 +72,8 @@ class ImportFolderTest {
         assertThat(keys())
                 .containsExactlyInAnyOrderElementsOf(Stream.concat(keysOf("a.txt", 2), keysOf("b c.txt", 1_001))
                         .toList());
-        assertThat(inbox.toFile().list()).containsExactly("done");
+        assertThat(inbox.toFile().list()).containsExactlyInAnyOrder("claimed", "done", ".sizes");
+        assertThat(inbox.resolve("claimed")).isEmptyDirectory();
     }
 
     @Test
@@ -69,15 +81,15 @@ class ImportFolderTest {
     void aHalfImportedFileMustNotDisappear() throws Exception {
         Files.write(inbox.resolve("a.txt"), lines(1_001));
         killAt(1, true);
-        Files.delete(inbox.resolve("a.txt"));
+        Files.delete(inbox.resolve("claimed/a.txt"));
 
         assertThatThrownBy(this::run).isInstanceOf(NoSuchFileException.class).hasMessageContaining("a.txt");
     }
 
     @Test
     void aLateFileIsImportedButNoHiddenOne() throws IOException {
-        Files.writeString(inbox.resolve("c.txt"), "no line end");
-        Files.writeString(inbox.resolve("empty.txt"), "");
+        age(Files.writeString(inbox.resolve("c.txt"), "no line end"));
+        age(Files.writeString(inbox.resolve("empty.txt"), ""));
         Files.write(inbox.resolve(".a.txt"), lines(1));
         run();
         assertThat(keys()).containsExactly("1 c.txt");
@@ -102,11 +114,176 @@ class ImportFolderTest {
         assertThat(keys()).containsExactly("1 a.txt", "1 a.txt", "2 a.txt");
     }
 
-    private void killAt(int commit, boolean isCommitted) throws Exception {
-        Fault fault = kafka.faults()
+    /** Each place is the state after a crash. A checkpoint can also name a file that is not claimed yet. */
+    @ParameterizedTest
+    @CsvSource({"a.txt, 3 a.txt|1 b.txt", "claimed/a.txt, 3 a.txt|1 b.txt", "done/a.txt, 1 b.txt"})
+    void aStoredCheckpointContinuesWhereverItsFileIs(String place, String keys) throws Exception {
+        run();
+        Files.write(inbox.resolve(place), lines(place.startsWith("done") ? 2 : 3));
+        Files.write(inbox.resolve("b.txt"), lines(1));
+        ImportRuns.setCheckpoint(kafka, "folder-checkpoints", "import-folder", "2 3982058335 a.txt");
+
+        run();
+
+        assertThat(String.join("|", keys())).isEqualTo(keys);
+        assertThat(inbox.resolve("done").toFile().list()).containsExactlyInAnyOrder("a.txt", "b.txt");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a.txt", "b.txt"})
+    void aSecondDeliveryDuringTheImportReplacesNoFileAndHoldsUpNoOther(String name) throws Exception {
+        deliver("a.txt", "a\n");
+        deliver("b.txt", "b\n");
+        runWithPause(() -> deliver(name, "second\n"));
+        deliver("c.txt", "c\n");
+
+        assertThatThrownBy(this::run).hasMessageContaining(name + " is already imported");
+        assertThat(values()).containsExactly("a", "b", "c");
+        Files.move(inbox.resolve(name), inbox.resolve("renamed.txt"));
+        run();
+
+        assertThat(values()).containsExactly("a", "b", "c", "second");
+    }
+
+    @Test
+    void aSecondDeliveryDoesNotReplaceAFileThatWaits() throws IOException {
+        deliver("a.txt", "first");
+        run();
+        deliver("a.txt", "second\n");
+        age(inbox.resolve("claimed/a.txt"));
+
+        assertThatThrownBy(this::run).hasMessageContaining("a.txt is already imported or claimed");
+
+        assertThat(values()).containsExactly("first");
+        assertThat(inbox.resolve("a.txt")).hasContent("second");
+    }
+
+    /** A restore of the folder can bring a claimed file back. */
+    @Test
+    void aClaimedFileThatIsAlsoDoneIsRefused() throws IOException {
+        deliver("a.txt", "a\n");
+        run();
+        Files.copy(inbox.resolve("done/a.txt"), inbox.resolve("claimed/a.txt"));
+
+        assertThatThrownBy(this::run).hasMessageContaining("a.txt is already imported");
+        assertThat(values()).containsExactly("a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 12})
+    void aCopyThatHasPausedWithinALineWaitsAndHoldsUpNoOtherFile(int cut) throws IOException {
+        byte[] whole = "pay 1\npay 2500\n".getBytes(UTF_8);
+        deliver("b.txt", "b\r");
+        try (var copy = Files.newOutputStream(inbox.resolve("a.txt"))) {
+            copy.write(whole, 0, cut);
+            run();
+            assertThat(values()).containsExactly("b");
+            copy.write(whole, cut, whole.length - cut);
+        }
+
+        run();
+
+        assertThat(values()).containsExactly("b", "pay 1", "pay 2500");
+    }
+
+    /** The first commit comes after the end of the short file was read, and before that of the long one. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 1_001})
+    void aFileThatGrowsDuringItsImportIsContinuedWithWholeLines(int count) throws Exception {
+        age(Files.write(inbox.resolve("a.txt"), lines(count)));
+        deliver("b.txt", "b\n");
+        Path claimed = inbox.resolve("claimed/a.txt");
+
+        runWithPause(() -> Files.writeString(claimed, "pay 25", APPEND));
+        run();
+        assertThat(values()).isEqualTo(lines(count));
+        Files.writeString(claimed, "00\n", APPEND);
+        run();
+
+        assertThat(values())
+                .isEqualTo(Stream.concat(lines(count).stream(), Stream.of("pay 2500", "b"))
+                        .toList());
+    }
+
+    @Test
+    void aFileThatGrowsAfterItsImportIsNamedUntilTheRestIsDelivered() throws IOException {
+        try (var copy = Files.newOutputStream(inbox.resolve("a.txt"))) {
+            copy.write("pay 1\r\n".getBytes(UTF_8));
+            run();
+            copy.write("pay 2\r\n".getBytes(UTF_8));
+        }
+
+        assertThatThrownBy(this::run).hasMessageContaining("a.txt has grown, and only its first 7 bytes are imported");
+        deliver("rest.txt", Files.readString(inbox.resolve("done/a.txt")).substring(7));
+        Files.delete(inbox.resolve("done/a.txt"));
+        run();
+
+        assertThat(values()).containsExactly("pay 1", "pay 2");
+        assertThat(inbox.resolve(".sizes").toFile().list()).containsExactly("rest.txt");
+    }
+
+    @Test
+    void aRelativeLinkIsRefusedButAnAbsoluteOneIsImported() throws IOException {
+        Path target = Files.writeString(inbox.resolveSibling("target.txt"), "a\n");
+        Files.createSymbolicLink(inbox.resolve("a.txt"), inbox.relativize(target));
+        Files.createSymbolicLink(inbox.resolve("b.txt"), target);
+
+        assertThatThrownBy(this::run).hasMessageContainingAll("relative link", "a.txt");
+        assertThat(keys()).containsExactly("1 b.txt");
+    }
+
+    /** Only Linux lets the locale decide about names, and allows any bytes in them. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    @Tag("exhaustive")
+    void theLocaleCContinuesAFileWithAnUmlautAndNamesOneThatIsNotUtf8() throws Exception {
+        Files.write(Path.of(URI.create(inbox.toUri() + "M%C3%A4rz.txt")), lines(3));
+        Files.write(Path.of(URI.create(inbox.toUri() + "K%F6ln.txt")), lines(1));
+        Files.write(inbox.resolve("z.txt"), lines(1));
+        ImportRuns.setCheckpoint(kafka, "folder-checkpoints", "import-folder", "2 3982058335 M\u00e4rz.txt");
+        ProcessBuilder command = runs.command(inbox.toString());
+        command.environment().put("LC_ALL", "C");
+
+        assertThat(ImportRuns.exitStatus(command.start())).isEqualTo(1);
+
+        assertThat(runs.output()).contains("K%F6ln.txt is neither UTF-8 nor in the encoding of the locale");
+        assertThat(keys()).containsExactly("3 M\u00e4rz.txt", "1 z.txt");
+    }
+
+    private Path deliver(String name, String content) throws IOException {
+        return Files.move(Files.writeString(inbox.resolve("." + name), content), inbox.resolve(name), ATOMIC_MOVE);
+    }
+
+    private static void age(Path file) throws IOException {
+        Files.setLastModifiedTime(file, FileTime.from(Instant.now().minusSeconds(90)));
+    }
+
+    /** The event happens while the program waits for its first commit. */
+    private void runWithPause(Callable<Path> event) throws Exception {
+        FaultRule held = commit(1).holdAnswer();
+        var program = new FutureTask<>(() -> {
+            run();
+            return true;
+        });
+        Thread.ofPlatform().start(program);
+        try {
+            held.awaitHit();
+            event.call();
+        } finally {
+            held.release();
+            program.get();
+        }
+    }
+
+    private Fault commit(int number) {
+        return kafka.faults()
                 .on(ApiKey.END_TXN)
                 .where(EndTxnRequestData.class, EndTxnRequestData::committed)
-                .onCall(commit);
+                .onCall(number);
+    }
+
+    private void killAt(int commit, boolean isCommitted) throws Exception {
+        Fault fault = commit(commit);
         FaultRule held = isCommitted ? fault.holdAnswer() : fault.hold();
         Process process = runs.start(inbox.toString());
         try {
@@ -122,6 +299,10 @@ class ImportFolderTest {
 
     private static Stream<String> keysOf(String name, int lines) {
         return IntStream.rangeClosed(1, lines).mapToObj(line -> line + " " + name);
+    }
+
+    private List<String> values() {
+        return kafka.records("lines").stream().map(TopicRecord::value).toList();
     }
 
     private List<String> keys() {

@@ -2,6 +2,7 @@ package io.github.kafkatxn.examples;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.cluster.ReferenceCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +12,9 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Runs {@link ImportFile} or {@link ImportFolder} in processes of its own. */
 record ImportRuns(Class<?> program, String servers, Path folder) {
@@ -32,6 +36,14 @@ record ImportRuns(Class<?> program, String servers, Path folder) {
         assertThat(finish("--first-start", 0)).contains("Ready to import");
     }
 
+    /** Writes a checkpoint as an operator does. */
+    static void setCheckpoint(ReferenceCluster kafka, String topic, String id, String checkpoint) throws Exception {
+        Map<String, Object> properties = Map.of("bootstrap.servers", kafka.bootstrapServers());
+        try (var producer = new KafkaProducer<>(properties, new StringSerializer(), new StringSerializer())) {
+            producer.send(new ProducerRecord<>(topic, 0, id, checkpoint)).get();
+        }
+    }
+
     static List<String> lines(int count) {
         return IntStream.rangeClosed(1, count).mapToObj(line -> "line " + line).toList();
     }
@@ -42,6 +54,10 @@ record ImportRuns(Class<?> program, String servers, Path folder) {
     }
 
     Process start(String argument) throws IOException {
+        return command(argument).start();
+    }
+
+    ProcessBuilder command(String argument) {
         return new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx64m",
@@ -52,17 +68,19 @@ record ImportRuns(Class<?> program, String servers, Path folder) {
                         servers,
                         argument)
                 .redirectErrorStream(true)
-                .redirectOutput(folder.resolve("output").toFile())
-                .start();
+                .redirectOutput(folder.resolve("output").toFile());
     }
 
     /** {@return the output of a run that ends by itself with this status} */
     String finish(String argument, int status) throws Exception {
-        Process process = start(argument);
+        int actual = exitStatus(start(argument));
+        assertThat(actual).as(output()).isEqualTo(status);
+        return output();
+    }
+
+    static int exitStatus(Process process) throws InterruptedException {
         try {
-            int actual = process.waitFor();
-            assertThat(actual).as(output()).isEqualTo(status);
-            return output();
+            return process.waitFor();
         } finally {
             process.destroyForcibly();
         }

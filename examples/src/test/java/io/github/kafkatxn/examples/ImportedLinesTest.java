@@ -2,6 +2,8 @@ package io.github.kafkatxn.examples;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -83,6 +85,34 @@ class ImportedLinesTest {
 
         run("a\nM\u00fcller\n");
         assertThat(imported()).containsExactly("a", "M\u00fcller");
+    }
+
+    /** The bytes of the last text are "-N", a line end and a zero, so only the unfinished line shows its encoding. */
+    @Test
+    void utf16WithoutAByteOrderMarkIsRefusedBeforeItsFirstRecord() {
+        assertThatThrownBy(() -> run("a\r\nb\r\n".getBytes(UTF_16LE))).hasMessageContainingAll("Line 1 ", "zero byte");
+        assertThatThrownBy(() -> run("a\nb\n".getBytes(UTF_16BE))).hasMessageContainingAll("Line 1 ", "zero byte");
+        assertThatThrownBy(() -> run("\u4e2d\n".getBytes(UTF_16LE))).hasMessageContainingAll("Line 2 ", "zero byte");
+
+        assertThat(imported()).isEmpty();
+    }
+
+    /** The second and the last of the joined files are empty. */
+    @Test
+    void joinedFilesLoseTheirByteOrderMarksButTheTextOfALineStays() throws IOException {
+        run("\uFEFFa\n" + "\uFEFF" + "\uFEFFb\nc\uFEFFd\n" + "\uFEFF", "--complete");
+
+        assertThat(imported()).containsExactly("a", "b", "c\uFEFFd");
+    }
+
+    /** The checksum covers each character of the imported lines, except for a mark at the start of the file. */
+    @Test
+    void aStoredCheckpointContinuesAfterLinesWithAMarkAndAZero() throws Exception {
+        ImportRuns.setCheckpoint(kafka, "import-checkpoints", "import", "3 1785637889");
+
+        run("\uFEFFa\n\uFEFFb\nc\0\nd\n");
+
+        assertThat(imported()).containsExactly("d");
     }
 
     @Test
