@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.support.MisroutingProxy;
 import io.github.kafkatxn.contract.support.WithThreeNodes;
 import java.util.List;
@@ -57,7 +58,9 @@ class OutboxDestinationTest {
         assertThat(shop.valuesUntil(shop.payments, "c")).containsExactly("a", "b", "c");
     }
 
+    /** The cluster has one node, so the relay has no other address. */
     @Test
+    @WithKafka
     void aRelayWhoseAddressLeadsToAnotherClusterStopsAndARestartSendsItsRows(ReferenceCluster kafka) throws Exception {
         first.close();
         try (ReferenceCluster other = ReferenceCluster.start();

@@ -1,9 +1,9 @@
 package io.github.kafkatxn.contract.commit;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.ReferenceClusterTarget.threeNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
@@ -91,7 +91,7 @@ class LateOffsetsTest {
 
     private static ReferenceCluster start(int transactionVersion) {
         return ReferenceCluster.start(
-                ClusterSettings.builder().transactionVersion(transactionVersion).build());
+                threeNodes().transactionVersion(transactionVersion).build());
     }
 
     private Processor processor(ReferenceCluster cluster) {

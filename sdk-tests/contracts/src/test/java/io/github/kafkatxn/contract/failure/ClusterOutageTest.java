@@ -1,9 +1,9 @@
 package io.github.kafkatxn.contract.failure;
 
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.OWN;
+import static io.github.kafkatxn.contract.support.ReferenceClusterTarget.threeNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
@@ -29,8 +29,7 @@ import org.junit.jupiter.api.Test;
 class ClusterOutageTest extends ProcessorFixture {
     @AutoClose
     final ReferenceClusterTarget target = new ReferenceClusterTarget(
-            ReferenceCluster.start(ClusterSettings.builder()
-                    .nodes(3)
+            ReferenceCluster.start(threeNodes()
                     .transactionVersion(2)
                     .nodeProperty("auto.create.topics.enable", false)
                     .nodeProperty("transaction.max.timeout.ms", 15_000)
@@ -136,7 +135,7 @@ class ClusterOutageTest extends ProcessorFixture {
     /** All replicas of one partition are unavailable when a new group starts. */
     @Test
     void anUnavailablePartitionWithoutOffsetsDoesNotStopTheOthers() {
-        Topics topics = topics(3);
+        Topics topics = topicsWithOneReplica(3);
         feedAll(topics, 5);
         TopicPartition out = new TopicPartition(topics.out(), 0);
         TopicPartition dead = new TopicPartition(topics.deadLetters(), 0);

@@ -2,9 +2,9 @@ package io.github.kafkatxn.contract.failure;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.OWN;
+import static io.github.kafkatxn.contract.support.ReferenceClusterTarget.threeNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
@@ -46,8 +46,7 @@ class TemporaryErrorsTest extends ProcessorFixture {
 
     @AutoClose
     final ReferenceClusterTarget target = new ReferenceClusterTarget(
-            ReferenceCluster.start(ClusterSettings.builder()
-                    .nodes(3)
+            ReferenceCluster.start(threeNodes()
                     .nodeProperty("auto.create.topics.enable", false)
                     .nodeProperty("group.consumer.session.timeout.ms", SESSION.toMillis())
                     .build()),

@@ -130,7 +130,7 @@ class DeadIoThreadTest extends ProducerFixture {
     /** The coordinator moves to a broker that was not running until now, so the producer must open a connection. */
     private Transaction<String, String> beginBeforeFailingConnection() {
         cluster().stopNode(1);
-        String out = topic("out");
+        String out = probe().createTopic(unique("out"), 1, 2);
         String id = unique("id");
         TransactionalProducer<String, String> producer = ready(withShortCallTimeout()
                 .transactionalId(id)

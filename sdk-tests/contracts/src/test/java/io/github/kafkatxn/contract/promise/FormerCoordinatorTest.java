@@ -1,9 +1,9 @@
 package io.github.kafkatxn.contract.promise;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.ReferenceClusterTarget.threeNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
@@ -154,7 +154,7 @@ class FormerCoordinatorTest {
 
     private static ReferenceCluster start(int transactionVersion) {
         return ReferenceCluster.start(
-                ClusterSettings.builder().transactionVersion(transactionVersion).build());
+                threeNodes().transactionVersion(transactionVersion).build());
     }
 
     /** Only the admin client of the application describes topics. */

@@ -23,7 +23,7 @@ class HangingCoordinatorTest extends PromiseFixture {
     @ParameterizedTest
     @ExceptPoll
     void aMemberReachesTheNewCoordinatorWithinItsUsualSession(ApplicationKind kind) {
-        Topics topics = topics(1);
+        Topics topics = topicsWithOneReplica(1);
         String group = topics.group();
         assertThat(probe().committedOffset(group, topics.partition(0))).isEmpty(); // creates __consumer_offsets
         cluster().moveGroupCoordinator(group, 0);

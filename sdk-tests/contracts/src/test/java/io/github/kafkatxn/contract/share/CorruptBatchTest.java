@@ -1,9 +1,9 @@
 package io.github.kafkatxn.contract.share;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.ReferenceClusterTarget.threeNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
@@ -68,8 +68,8 @@ class CorruptBatchTest {
     }
 
     private static ReferenceCluster withOneCorruptResponse(int shareVersion) {
-        var kafka = ReferenceCluster.start(
-                ClusterSettings.builder().shareVersion(shareVersion).build());
+        var kafka =
+                ReferenceCluster.start(threeNodes().shareVersion(shareVersion).build());
         kafka.createTopics("in:1", "out:1");
         kafka.configureShareGroup("g");
         List.of("a", "b", "c").forEach(value -> kafka.produce("in", "key", value));

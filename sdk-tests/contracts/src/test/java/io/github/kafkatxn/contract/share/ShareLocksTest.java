@@ -4,9 +4,9 @@ import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.APACHE_KAFKA;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.OWN;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
+import static io.github.kafkatxn.contract.support.ReferenceClusterTarget.threeNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.github.kafkatxn.cluster.ClusterSettings;
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
@@ -198,8 +198,7 @@ class ShareLocksTest {
     class OnReferenceClusterWithoutRenewal extends ShareLocksContract {
         @AutoClose
         final ReferenceClusterTarget target = new ReferenceClusterTarget(
-                ReferenceCluster.start(ClusterSettings.builder()
-                        .nodes(3)
+                ReferenceCluster.start(threeNodes()
                         .shareVersion(1)
                         .maxVersion(ApiKey.SHARE_FETCH, 1)
                         .maxVersion(ApiKey.SHARE_ACKNOWLEDGE, 1)

@@ -18,7 +18,7 @@ public @interface OnCluster {
     int DEFAULT_SHARE_VERSION = -1;
 
     enum Kind {
-        /** A new reference cluster of three nodes. */
+        /** A new reference cluster. */
         REFERENCE,
         /** The Apache Kafka that all tests of a JVM share, or a new one for ACLs. Tag the class {@code exhaustive}. */
         APACHE_KAFKA,
@@ -29,6 +29,9 @@ public @interface OnCluster {
     }
 
     Kind value();
+
+    /** The nodes of the reference cluster. Each of them has a replica of each topic. */
+    int nodes() default ReferenceClusterTarget.NODES;
 
     /** The level of {@code transaction.version}, for the reference cluster and Apache Kafka. */
     int transactionVersion() default 2;

@@ -47,11 +47,12 @@ final class OnClusterExtension implements BeforeAllCallback {
 
     /** Otherwise a test would pass on another cluster than the one that it names. */
     private static void refuseUnsupported(OnCluster on, Class<?> type) {
-        boolean defaultShareVersion = on.shareVersion() == OnCluster.DEFAULT_SHARE_VERSION;
+        boolean usual =
+                on.shareVersion() == OnCluster.DEFAULT_SHARE_VERSION && on.nodes() == ReferenceClusterTarget.NODES;
         boolean supported = switch (on.value()) {
             case REFERENCE -> true;
-            case APACHE_KAFKA -> defaultShareVersion;
-            case CONTAINER, OWN -> defaultShareVersion && !on.acls() && on.transactionVersion() == 2;
+            case APACHE_KAFKA -> usual;
+            case CONTAINER, OWN -> usual && !on.acls() && on.transactionVersion() == 2;
         };
         if (!supported) {
             throw new ExtensionConfigurationException(type.getName() + ": " + on.value() + " does not support " + on);

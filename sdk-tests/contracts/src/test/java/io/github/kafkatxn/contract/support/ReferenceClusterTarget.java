@@ -12,15 +12,16 @@ import java.util.Optional;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.common.config.SaslConfigs;
 
-/** A reference cluster. It has three nodes, unless a test brings its own. */
+/** A reference cluster. It has three nodes, unless a test chooses another number. */
 public record ReferenceClusterTarget(ReferenceCluster cluster, int transactionVersion, boolean withAcls)
         implements KafkaTarget, AutoCloseable {
-    private static final int NODES = 3;
+    static final int NODES = 3;
+
     private static final String ADMIN = "admin";
     private static final String USER = "alice";
 
     public static ReferenceClusterTarget start(OnCluster on) {
-        ClusterSettings.Builder settings = settings(on.transactionVersion());
+        ClusterSettings.Builder settings = settings(on.nodes(), on.transactionVersion());
         if (on.shareVersion() != OnCluster.DEFAULT_SHARE_VERSION) {
             settings = settings.shareVersion(on.shareVersion());
         }
@@ -28,12 +29,12 @@ public record ReferenceClusterTarget(ReferenceCluster cluster, int transactionVe
     }
 
     public static ReferenceClusterTarget start(int transactionVersion) {
-        return start(settings(transactionVersion), transactionVersion, false);
+        return start(settings(NODES, transactionVersion), transactionVersion, false);
     }
 
     /** The user of the tests has only the permissions that ACLs grant. */
     public static ReferenceClusterTarget startWithAcls(int transactionVersion) {
-        return start(settings(transactionVersion), transactionVersion, true);
+        return start(settings(NODES, transactionVersion), transactionVersion, true);
     }
 
     private static ReferenceClusterTarget start(
@@ -45,11 +46,15 @@ public record ReferenceClusterTarget(ReferenceCluster cluster, int transactionVe
 
     /** {@return the settings of a cluster whose topics have three replicas, as in production} */
     public static ClusterSettings.Builder threeNodes() {
-        return ClusterSettings.builder().nodes(NODES).nodeProperty("default.replication.factor", NODES);
+        return replicated(NODES);
     }
 
-    private static ClusterSettings.Builder settings(int transactionVersion) {
-        return threeNodes()
+    private static ClusterSettings.Builder replicated(int nodes) {
+        return ClusterSettings.builder().nodes(nodes).nodeProperty("default.replication.factor", nodes);
+    }
+
+    private static ClusterSettings.Builder settings(int nodes, int transactionVersion) {
+        return replicated(nodes)
                 .transactionVersion(transactionVersion)
                 .nodeProperty("auto.create.topics.enable", false)
                 .nodeProperty("group.consumer.session.timeout.ms", 10_000);

@@ -106,6 +106,16 @@ public abstract class TopicsFixture extends KafkaFixture {
         return new Topics(unique("group"), topic("in", partitions), topic("out", 1), topic("dead", 1), partitions);
     }
 
+    /** As {@link #topics(int)}, for a test whose subject needs topics with one replica. */
+    protected Topics topicsWithOneReplica(int partitions) {
+        return new Topics(
+                unique("group"),
+                probe().createTopic(unique("in"), partitions, 1),
+                probe().createTopic(unique("out"), 1, 1),
+                probe().createTopic(unique("dead"), 1, 1),
+                partitions);
+    }
+
     /**
      * Commits the start offsets, so that a fault on the first commit of a processor hits a transaction with records.
      */

@@ -27,7 +27,7 @@ class MovedPartitionTest extends ProcessorFixture {
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void aMovedOutputPartitionMakesNoDeadLettersIfThereIsAPartitioner(int maxAttempts) throws InterruptedException {
-        Topics topics = topics(1);
+        Topics topics = topicsWithOneReplica(1);
         TopicPartition out = new TopicPartition(topics.out(), 0);
 
         // Brokers answer slowly while they move partitions.
