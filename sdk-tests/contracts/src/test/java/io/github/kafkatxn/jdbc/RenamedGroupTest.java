@@ -156,6 +156,27 @@ class RenamedGroupTest {
                 .contains(step);
     }
 
+    /** An instance of the former group applies "b" between the check and the handover. */
+    @Test
+    void aPositionThatMovesBeforeTheHandoverIsJudgedAgain() throws Exception {
+        shop.order("b", "c");
+        copyOffsets(0);
+        AtomicBoolean armed = new AtomicBoolean(true);
+        DataSource overtaken = connectingWith(() -> {
+            if (ObservedDataSource.isCalledBy("handOver") && armed.getAndSet(false)) {
+                shop.execute("UPDATE #positions SET next_offset = 3 WHERE next_offset >= 0");
+                shop.execute("INSERT INTO #applied VALUES ('b')");
+            }
+            return shop.pool.getConnection();
+        });
+
+        Processor processor = shop.start(renamed(overtaken).formerGroups(shop.name::equals));
+
+        Shop.await(() -> processor.stopReason().isPresent() || shop.applied().contains("c"));
+        assertThat(shop.applied()).containsExactlyInAnyOrder("a", "b");
+        assertThat(Shop.stopMessage(processor)).contains("start and stop " + shop.name);
+    }
+
     /** The renamed group has never seen a record of a quiet topic, so only the former group has its positions. */
     @Test
     void afterTheHandoverAQuietTopicMayBeRecreated() throws Exception {

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.BeforeEach;
@@ -53,8 +54,19 @@ class DroppedCallTest extends LoginFixture {
         cluster.moveTransactionCoordinator(settings.transactionalId(), COORDINATOR);
     }
 
+    /**
+     * A client that has its metadata before the init asks any broker for the coordinator. A refusal of that login fails
+     * the init at once, and drops nothing. So the metadata names only the other broker.
+     */
     @Test
     void aRepeatedInitSucceeds() {
+        cluster.faults()
+                .on(ApiKey.METADATA)
+                .fromClients()
+                .everyTime()
+                .changeAnswer(
+                        MetadataResponseData.class,
+                        answer -> answer.brokers().removeIf(broker -> broker.nodeId() == COORDINATOR));
         FaultRule refusal = refuseOneLoginAt(COORDINATOR);
 
         try (var producer = producer()) {

@@ -12,6 +12,7 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.contract.support.ProducerFixture;
 import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionListener;
 import io.github.kafkatxn.producer.TransactionStats;
 import io.github.kafkatxn.producer.TransactionalProducer;
@@ -162,6 +163,26 @@ class CheckpointRulesTest extends ProducerFixture {
 
         producer = recreate(producer);
         assertThat(last().orElseThrow()).isEqualTo("1");
+    }
+
+    /** The read goes back in windows of 64, 128 and 256 records. Older checkpoints reach into the third one. */
+    @Test
+    void theLastCheckpointIsFoundBeforeManyAbortedOnes() {
+        retry(beginWithCheckpoints(0, 200)::commit).orElseThrow();
+        retry(beginWithCheckpoints(200, 280)::abort).orElseThrow();
+
+        recreate(producer);
+
+        assertThat(last().orElseThrow()).isEqualTo("200");
+    }
+
+    private Transaction<String, String> beginWithCheckpoints(int from, int to) {
+        var transaction = producer.beginTransaction().orElseThrow();
+        for (int i = from; i < to; i++) {
+            transaction.checkpoint(Integer.toString(i), Integer.toString(i + 1));
+        }
+        retry(transaction::flush).orElseThrow();
+        return transaction;
     }
 
     @Test

@@ -77,6 +77,7 @@ class OperatorSignalsTest extends PromiseFixture {
         FaultRule slow =
                 cluster().faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().hold();
         Application restarted = start(setup);
+        slow.awaitHit();
         awaitState("starting");
         slow.remove();
         awaitState("running");

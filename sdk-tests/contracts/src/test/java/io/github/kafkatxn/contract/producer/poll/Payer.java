@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.CloseOptions;
@@ -49,6 +50,9 @@ final class Payer implements AutoCloseable {
     static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     static final TopicPartition MORE_ORDERS = new TopicPartition("more-orders", 0);
     static final Duration POLL = Duration.ofMillis(50);
+
+    /** One such poll lasts until it has records. */
+    static final Duration LONG_POLL = Duration.ofMinutes(1);
 
     final Map<String, Object> properties = new HashMap<>();
     final ProducerSettings.Builder settings;
@@ -151,6 +155,29 @@ final class Payer implements AutoCloseable {
                         throw e.getCause();
                     }
                 });
+    }
+
+    /** Runs this code once, inside the first poll of the consumer that returns records. */
+    void afterFirstRecords(Runnable code) {
+        AtomicBoolean armed = new AtomicBoolean(true);
+        wrapConsumer((method, result) -> {
+            if (result instanceof ConsumerRecords<?, ?> records && !records.isEmpty() && armed.getAndSet(false)) {
+                code.run();
+            }
+        });
+    }
+
+    /** Subscribes with a listener that runs this code when the consumer receives partitions. */
+    void onAssign(Runnable code) {
+        consumer.subscribe(topics(), new ConsumerRebalanceListener() {
+            @Override
+            public void onPartitionsRevoked(Collection<TopicPartition> partitions) {}
+
+            @Override
+            public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+                code.run();
+            }
+        });
     }
 
     /** Subscribes with a listener that runs this code when the consumer gives up partitions. */

@@ -124,6 +124,20 @@ class PollGuardsTest extends PollFixture {
         payer.assertPays("a");
     }
 
+    /** After the second poll, the seek would look like a rebalance, and the program would repeat it without end. */
+    @Test
+    void aSeekBackBetweenTwoPollsStopsTheCommit() {
+        payer.start("assign").order("a");
+        try (var transaction = payer.begin()) {
+            payer.awaitRecords(transaction).forEach(order -> payer.consumer.seek(ORDERS, order.offset()));
+            payer.awaitRecords(transaction).forEach(order -> {});
+
+            assertStops(transaction, "offset 0 of orders-0", "seek only between two transactions");
+        }
+
+        payer.assertPays("a");
+    }
+
     @Test
     void aConsumerThatNeverResetsIsAccepted() {
         payer.properties.put("auto.offset.reset", "none");

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.contract.producer.poll;
 
 import static io.github.kafkatxn.contract.producer.poll.Payer.GROUP;
+import static io.github.kafkatxn.contract.producer.poll.Payer.LONG_POLL;
 import static io.github.kafkatxn.contract.producer.poll.Payer.MORE_ORDERS;
 import static io.github.kafkatxn.contract.producer.poll.Payer.ORDERS;
 import static io.github.kafkatxn.contract.producer.poll.Payer.POLL;
@@ -14,11 +15,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
+import io.github.kafkatxn.contract.producer.poll.Payer.Mishap;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
@@ -119,14 +122,9 @@ class PollRebalanceTest extends PollFixture {
      */
     @Test
     void theCommitOfAnotherMemberIsNotTakenForAReplay() {
-        AtomicBoolean armed = new AtomicBoolean(true);
-        payer.start("classic").wrapConsumer((method, result) -> {
-            if (result instanceof ConsumerRecords<?, ?> records && !records.isEmpty() && armed.getAndSet(false)) {
-                get(payer.admin
-                        .removeMembersFromConsumerGroup(GROUP, new RemoveMembersFromConsumerGroupOptions())
-                        .all());
-                payWithOther();
-            }
+        payer.start("classic").afterFirstRecords(() -> {
+            removeMembers();
+            payWithOther();
         });
         payer.order("a");
         try (var transaction = payer.begin()) {
@@ -156,6 +154,118 @@ class PollRebalanceTest extends PollFixture {
 
             assertThat(error(transaction.commit()).action()).isEqualTo(Action.ABORT_AND_REPLAY);
         }
+    }
+
+    /** The consumer keeps its member id, and continues behind "a". Only its generation shows the rebalance. */
+    @Test
+    void aRebalanceWithinOnePollFailsTheTransaction() {
+        payer.start("classic").order("a");
+        try (var transaction = payer.begin()) {
+            pay(transaction, payer.awaitRecords(transaction));
+            int generation = payer.consumer.groupMetadata().generationId();
+            payer.onAssign(() -> {
+                if (payer.consumer.groupMetadata().generationId() == generation + 1) {
+                    payer.consumer.commitSync(Map.of(ORDERS, new OffsetAndMetadata(1)));
+                    kafka.produce("payments", null, "a"); // As another member has done meanwhile.
+                    payer.order("b");
+                }
+            });
+            payer.consumer.enforceRebalance();
+            pay(transaction, transaction.poll(payer.consumer, LONG_POLL));
+
+            assertThat(transaction.commit().isSuccess()).isFalse();
+        }
+
+        payer.recreate();
+        payer.assertPays("a", "b");
+    }
+
+    @Test
+    void aCommitSyncAfterARebalanceRepeatsNoRecordOfAnotherMember() {
+        payer.start("classic").order("a");
+        try (var transaction = payer.begin()) {
+            pay(transaction, payer.awaitRecords(transaction));
+            removeMembers();
+            payWithOther();
+            payer.rebalance(transaction);
+            payer.consumer.position(ORDERS);
+        }
+
+        assertCommitSyncKeeps(1);
+    }
+
+    /** Without a group, the metadata of the consumer stays the same while its partition has another owner. */
+    @Test
+    void aCommitSyncAfterALostLetterRepeatsNoRecordOfAnotherOwner() {
+        payer.start("assign").order("a", UNREADABLE);
+        try (var transaction = payer.begin()) {
+            pay(transaction, payer.awaitRecords(transaction));
+            assertThatThrownBy(() -> payer.awaitRecords(transaction))
+                    .isInstanceOf(RecordDeserializationException.class);
+            payer.consumer.assign(List.of(MORE_ORDERS));
+            transaction.poll(payer.consumer, POLL);
+            setOffset(2);
+            payer.consumer.assign(List.of(ORDERS));
+            payer.consumer.position(ORDERS);
+        }
+
+        assertCommitSyncKeeps(2);
+    }
+
+    private void assertCommitSyncKeeps(long offset) {
+        payer.consumer.commitSync();
+        assertThat(payer.consumer.committed(Set.of(ORDERS)).get(ORDERS).offset())
+                .isEqualTo(offset);
+    }
+
+    /** Without the rebalance, the lower offset would look like a commit that has lost its marker. */
+    @Test
+    void aResetWhileTheMemberWasAwayIsObeyedAfterTheFailure() {
+        payer.start("classic").orderAndPay("a");
+        kafka.awaitLagZero(GROUP, "orders");
+        payer.order("b");
+        try (var transaction = payer.begin()) {
+            pay(transaction, payer.awaitRecords(transaction));
+            removeMembers();
+            setOffset(0);
+            payer.onAssign(() -> payer.consumer.pause(payer.inputs));
+            payer.rebalance(transaction);
+        }
+        payer.consumer.resume(payer.inputs);
+
+        payer.assertPays("a", "a", "b");
+    }
+
+    /** The replay ends at the offset that the earlier member has committed, which must not count as unchanged. */
+    @Test
+    void aDoubtAboutTheReplayAfterAResetDoesNotStop() {
+        payer.start("classic").orderAndPay("a");
+        kafka.awaitLagZero(GROUP, "orders");
+        payer.consumer.unsubscribe();
+        payer.repeatUntil(
+                () -> {},
+                () -> get(payer.admin.describeConsumerGroups(List.of(GROUP)).all())
+                        .get(GROUP)
+                        .members()
+                        .isEmpty());
+        setOffset(0);
+        payer.consumer.subscribe(List.of("orders"));
+
+        payer.meet(Mishap.DOUBT_COMMITTED);
+
+        payer.assertPays("a", "a");
+    }
+
+    private void removeMembers() {
+        get(payer.admin
+                .removeMembersFromConsumerGroup(GROUP, new RemoveMembersFromConsumerGroupOptions())
+                .all());
+    }
+
+    private void setOffset(long offset) {
+        get(payer.admin
+                .alterConsumerGroupOffsets(GROUP, Map.of(ORDERS, new OffsetAndMetadata(offset)))
+                .all());
     }
 
     private void payWithOther() {

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.contract.producer.poll;
 
 import static io.github.kafkatxn.contract.producer.poll.Payer.GROUP;
+import static io.github.kafkatxn.contract.producer.poll.Payer.LONG_POLL;
 import static io.github.kafkatxn.contract.producer.poll.Payer.ORDERS;
 import static io.github.kafkatxn.contract.producer.poll.Payer.POLL;
 import static io.github.kafkatxn.contract.producer.poll.Payer.UNREADABLE;
@@ -10,6 +11,7 @@ import static io.github.kafkatxn.contract.support.Calls.retry;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
@@ -26,11 +28,15 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RecordDeserializationException;
+import org.apache.kafka.common.errors.WakeupException;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -168,6 +174,48 @@ class PollRecoveryTest extends PollFixture {
 
             assertThat(error(transaction.commit()).action()).isEqualTo(Action.ABORT_AND_REPLAY);
         }
+
+        payer.assertPays("a");
+    }
+
+    /** The member stays the same, so the coordinator would accept the offsets. */
+    @Test
+    void aResetWithinOnePollFailsTheTransaction() {
+        payer.properties.put("max.partition.fetch.bytes", 1); // Each fetch has one order.
+        payer.start("assign").order("a", "b");
+        kafka.faults()
+                .on(ApiKey.FETCH)
+                .fromClients()
+                .where(
+                        FetchRequestData.class,
+                        fetch -> fetch.topics().stream()
+                                .flatMap(topic -> topic.partitions().stream())
+                                .anyMatch(partition -> partition.fetchOffset() == 1))
+                .changeAnswer(
+                        FetchResponseData.class,
+                        answer -> answer.responses().stream()
+                                .flatMap(topic -> topic.partitions().stream())
+                                .forEach(partition -> partition.setErrorCode(Errors.OFFSET_OUT_OF_RANGE.code())));
+
+        try (var transaction = payer.begin()) {
+            pay(transaction, payer.awaitRecords(transaction));
+            var again = transaction.poll(payer.consumer, LONG_POLL);
+            assertThat(again).extracting(ConsumerRecord::value).containsExactly("a");
+            pay(transaction, again);
+
+            assertThat(error(transaction.commit()).action()).isEqualTo(Action.ABORT_AND_REPLAY);
+        }
+
+        payer.assertPays("a", "b");
+    }
+
+    /** The first records make the transaction ask for the offsets of the group. That question receives the wakeup. */
+    @Test
+    void aWakeupDirectlyAfterAPollReachesTheNextOne() {
+        payer.start("assign").afterFirstRecords(payer.consumer::wakeup);
+        payer.orderAndPay("a");
+
+        assertThatThrownBy(payer::step).isInstanceOf(WakeupException.class);
 
         payer.assertPays("a");
     }

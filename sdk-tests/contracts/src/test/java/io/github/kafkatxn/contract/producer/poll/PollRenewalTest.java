@@ -18,7 +18,9 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.message.EndTxnRequestData;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -93,6 +95,38 @@ class PollRenewalTest extends PollFixture {
 
         payer.repeatUntil(payer::step, () -> payer.payments().contains("b"));
         assertThat(payer.payments()).containsExactly("a", "b");
+    }
+
+    @Test
+    void aCloseWithASentRecordStillAborts() {
+        payer.start("assign").orderAndPay("a");
+
+        try (var transaction = payer.begin()) {
+            assertThat(transaction.poll(payer.consumer, POLL)).isEmpty();
+            var unused = transaction.send(new ProducerRecord<>("payments", "never committed"));
+        }
+
+        payer.assertPays("a");
+    }
+
+    @Test
+    void theOldOffsetOfAFormerCoordinatorIsNotRepeated() {
+        payer.start("classic").orderAndPay("a", "b");
+        kafka.awaitLagZero(QUIET, "orders");
+        FaultRule stale = kafka.faults()
+                .on(ApiKey.OFFSET_FETCH)
+                .everyTime()
+                .changeAnswer(
+                        OffsetFetchResponseData.class,
+                        answer -> answer.groups().stream()
+                                .flatMap(group -> group.topics().stream())
+                                .flatMap(topic -> topic.partitions().stream())
+                                .forEach(partition -> partition.setCommittedOffset(1)));
+
+        payer.repeatUntil(payer::step, () -> stale.hits() > 0);
+        stale.remove();
+
+        assertThat(offset().offset()).isEqualTo(2);
     }
 
     @ParameterizedTest

@@ -110,6 +110,7 @@ class PollResultsTest extends PollFixture {
         FaultRule held = kafka.faults().on(ApiKey.PRODUCE).everyTime().hold();
         try (var transaction = payer.begin()) {
             transaction.send(new ProducerRecord<>("payments", "good"));
+            held.awaitHit();
             transaction.send(new ProducerRecord<>("payments", ""));
 
             assertThat(error(transaction.commit()).recordLevel()).isTrue();

@@ -130,6 +130,21 @@ class PollSeeksTest extends PollFixture {
         payer.assertPays("a");
     }
 
+    /** The offset behind the markers waits for the next commit, which would undo the seek. */
+    @Test
+    void aSeekBackAfterAnUncommittedPollOfMarkersIsObeyed() {
+        payer.start("assign").orderAndPay("a");
+        kafka.produceAborted("orders", null, new byte[1], Map.of());
+        try (var transaction = payer.begin()) {
+            payer.repeatUntil(() -> transaction.poll(payer.consumer, POLL), () -> payer.consumer.position(ORDERS) == 3);
+        }
+
+        payer.consumer.seek(ORDERS, 0);
+
+        payer.assertPays("a", "a");
+        assertThat(payer.errors).isEmpty();
+    }
+
     @ParameterizedTest
     @CsvSource({"classic, false", "consumer, false", "classic, true"})
     void aSeekWithALeaderEpochIsObeyed(String protocol, boolean afterWakeup) {
@@ -162,6 +177,35 @@ class PollSeeksTest extends PollFixture {
         kafka.produce(MORE_ORDERS.topic(), "key", "e");
         payer.repeatUntil(payer::step, () -> payer.payments().contains("e"));
         assertThat(payer.payments()).containsExactlyInAnyOrder("a", "b", "c", "d", "e");
+    }
+
+    @Test
+    void aWakeupInTheFirstPollOfANewClientDoesNotHideTheOtherInstance() {
+        payer.withTwoInputs().start("assign").orderAndPay("a");
+        payWithTwin();
+        payer.recreate();
+
+        payer.consumer.wakeup();
+        assertThatThrownBy(payer::step).isInstanceOf(WakeupException.class);
+
+        payer.orderAndPay("d");
+        assertThat(payer.payments()).containsExactlyInAnyOrder("a", "b", "c", "d");
+    }
+
+    /** The instance stalls directly after its poll, so its first answer about the group has the commit of the other. */
+    @Test
+    void theCommitOfAnotherInstanceIsNotTakenForAReplay() {
+        payer.start("assign").afterFirstRecords(() -> {
+            try (var twin = new Payer(kafka, "payer").start("assign")) {
+                twin.repeatUntil(twin::step, () -> twin.payments().contains("a"));
+            }
+            kafka.awaitLagZero(GROUP, "orders");
+        });
+        payer.order("a");
+
+        payer.repeatUntil(payer::step, () -> !payer.errors.isEmpty());
+
+        payer.assertPays("a");
     }
 
     /** The classic consumer keeps a question that has timed out, and gives its answer to the next call. */
