@@ -6,7 +6,8 @@
 //   ConnectionGuard, BatchLimit.
 // - The stored positions and outputs of a transform: PartitionRows, TopicRows, LeftOutputs.
 // - Adding records to an outbox: Outbox, OutboxSerializer.
-// - The relay, which sends them to Kafka: OutboxRelay, RelayElection, OutboxTables, OutboxBatch, PositionTopic.
+// - The relay, which sends them to Kafka: OutboxRelay, RelayElection, RelayTransactions, OutboxTables, OutboxBatch,
+//   PositionTopic.
 // - Finding the next rows: OutboxScan, SettledIds, TopicIndex.
 // - Rows that Kafka rejects: SendFailures, TopicCheck, HeldTopics.
 // - Data sources with several schemas: OutboxSchema, SchemaSearch, StrandedRows.
