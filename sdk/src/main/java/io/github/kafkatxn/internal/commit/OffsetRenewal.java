@@ -1,12 +1,14 @@
 package io.github.kafkatxn.internal.commit;
 
 import java.time.Duration;
+import java.util.OptionalLong;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a member commits the offset of a quiet partition again, and which offset that is. Kafka can expire an
- * offset by the time of its last commit, and the group would then read the whole partition again.
+ * offset by the time of its last commit, and the group would then read the whole partition again. An abort can also
+ * undo the last commit; see {@link #aborted}.
  *
  * <p>An instance belongs to one assignment of one partition with one topic id. The caller leaves out a partition that
  * is in a transaction, in doubt, being reset or denied. A repeated offset never proves a commit, because the group had
@@ -33,6 +35,9 @@ public final class OffsetRenewal {
     private long dueAt;
     private @Nullable OffsetAndMetadata offset;
 
+    /** When the member committed a new offset. Empty once it has tried to repeat that offset. */
+    private OptionalLong changedAt = OptionalLong.empty();
+
     public OffsetRenewal(Schedule schedule, long assignedAt) {
         this.schedule = schedule;
         this.dueAt = assignedAt + schedule.afterAssignment.toNanos();
@@ -40,8 +45,19 @@ public final class OffsetRenewal {
 
     /** The member has committed this offset, for the first time or again. */
     public void committed(OffsetAndMetadata committed, long now) {
+        changedAt =
+                offset != null && offset.offset() == committed.offset() ? OptionalLong.empty() : OptionalLong.of(now);
         offset = committed;
         dueAt = now + schedule.afterCommit.toNanos();
+    }
+
+    /**
+     * A transaction with offsets is aborted. If the brokers have skipped the marker of an earlier commit (KAFKA-20734),
+     * the marker of this abort ends the offsets of that commit too. So a new offset is due at once, but only once: a
+     * program that aborts all the time would otherwise have twice as many transactions.
+     */
+    public void aborted() {
+        dueAt = changedAt.orElse(dueAt);
     }
 
     /** The group has this stable offset. The member's own commit has priority, because the answer may be older. */
@@ -53,6 +69,7 @@ public final class OffsetRenewal {
 
     /** The member could not read or repeat the offset. It tries again as soon as after an assignment. */
     public void postpone(long now) {
+        changedAt = OptionalLong.empty();
         dueAt = now + schedule.afterAssignment.toNanos();
     }
 

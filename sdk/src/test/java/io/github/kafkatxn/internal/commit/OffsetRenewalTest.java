@@ -37,6 +37,28 @@ class OffsetRenewalTest {
     }
 
     @Test
+    void aNewOffsetIsDueAtOnceAfterAnAbort() {
+        renewal.committed(OWN, minute(7));
+
+        renewal.aborted();
+
+        assertDueAtMinute(7);
+    }
+
+    /** The offset itself can be the cause of the abort, for example if its topic is deleted. */
+    @Test
+    void anAbortAfterARenewalOrAfterItsAttemptChangesNothing() {
+        renewal.committed(OWN, minute(7));
+        renewal.postpone(minute(8));
+        renewal.aborted();
+        assertDueAtMinute(9);
+
+        renewal.committed(OWN, minute(9));
+        renewal.aborted();
+        assertDueAtMinute(69);
+    }
+
+    @Test
     void aLateAnswerDoesNotReplaceACommittedOffset() {
         renewal.committed(OWN, minute(0));
         renewal.readStable(STABLE);

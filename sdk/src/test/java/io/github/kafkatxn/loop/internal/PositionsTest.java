@@ -506,6 +506,27 @@ class PositionsTest {
         assertThat(positions.renewals(asked -> Map.of(), 61 * MINUTE)).isEqualTo(repeated);
     }
 
+    /** The code throws before the loop sends offsets, so each of its bad records would cost one more transaction. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void onlyAnAbortWithOffsetsMakesTheLastCommitDue(boolean withOffsets) {
+        begin();
+        poll(A, 0, 1);
+        take();
+        var committed = positions.offsets();
+        positions.sendsOffsets();
+        positions.committed(committed, now);
+        poll(B, 0, 1);
+        take();
+        if (withOffsets) {
+            positions.sendsOffsets();
+        }
+
+        positions.failed(Map.of());
+
+        assertThat(positions.renewals(asked -> Map.of(), now)).isEqualTo(withOffsets ? committed : Map.of());
+    }
+
     @Test
     void theListenerHearsOfARevocationBeforeTheRebalanceEnds() {
         begin();

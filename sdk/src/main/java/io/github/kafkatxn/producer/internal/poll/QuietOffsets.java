@@ -5,11 +5,13 @@ import io.github.kafkatxn.internal.commit.OffsetRenewal.Schedule;
 import io.github.kafkatxn.internal.commit.RenewalSchedules;
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.producer.internal.offsets.StableOffsets;
+import io.github.kafkatxn.producer.internal.poll.OffsetHistory.Commit;
 import io.github.kafkatxn.producer.internal.poll.OffsetHistory.Writer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -22,9 +24,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a commit repeat the offsets of quiet partitions. Kafka can expire an offset by the time of its last commit, and
- * the group would then read the whole partition again. Unlike a loop, this class never repeats an offset from memory,
- * because an operator can reset the group of a running consumer with {@code assign()}. Only the thread that polls uses
- * it.
+ * the group would then read the whole partition again. Unlike a loop, this class asks for the offsets, because an
+ * operator can reset the group of a running consumer with {@code assign()}. Only the thread that polls uses it.
+ *
+ * <p>If the brokers have skipped the marker of a commit (KAFKA-20734), the next abort with offsets ends the offsets of
+ * that commit too. So a member renews at once after such an abort, and restores the offsets that the group has lost.
  */
 final class QuietOffsets {
     private static final Duration QUESTION = Duration.ofSeconds(2);
@@ -32,6 +36,7 @@ final class QuietOffsets {
     private final Schedule schedule;
     private final OffsetHistory history;
     private final ConsumerPositions positions;
+    private final PolledTopics topics;
     private Set<TopicPartition> assigned = Set.of();
     private long dueAt;
 
@@ -41,11 +46,37 @@ final class QuietOffsets {
     /** That of the last poll, if a renewal is due. Later, the consumer may have left its group, and be unfenced. */
     private @Nullable ConsumerGroupMetadata member;
 
-    QuietOffsets(String group, OffsetHistory history, ConsumerPositions positions) {
+    /** The last transaction has sent offsets of a member, and is not committed. */
+    private boolean hasUncommittedOffsets;
+
+    /** Offsets were committed since the last abort. So a program that aborts all the time does not ask each time. */
+    private boolean hasNewCommit;
+
+    /** An abort has followed a commit, and no renewal has followed the abort. */
+    private boolean mayBeUndone;
+
+    QuietOffsets(String group, OffsetHistory history, ConsumerPositions positions, PolledTopics topics) {
         this.schedule = RenewalSchedules.of(group);
         this.history = history;
         this.positions = positions;
+        this.topics = topics;
         this.dueAt = System.nanoTime() + schedule.afterCommit().toNanos();
+    }
+
+    /** Call this before the first poll of a transaction. */
+    void transactionBegins() {
+        if (hasUncommittedOffsets && hasNewCommit) {
+            hasNewCommit = false;
+            mayBeUndone = true;
+            dueAt = System.nanoTime();
+        }
+        hasUncommittedOffsets = false;
+        awaitPoll();
+    }
+
+    /** From now on, the coordinator may have offsets of the open transaction. */
+    void sendsOffsets(ConsumerGroupMetadata group) {
+        hasUncommittedOffsets = SeekBack.isMember(group);
     }
 
     /** A renewal needs the end of a poll in its own transaction. */
@@ -90,6 +121,10 @@ final class QuietOffsets {
                 consumer.committed(quiet, QUESTION); // See SeekBack.dropOldAnswer.
                 offsets.putAll(consumer.committed(quiet, QUESTION));
             }
+            if (mayBeUndone && SeekBack.isMember(group)) {
+                quiet.forEach(partition -> undone(consumer, group, partition, offsets.get(partition))
+                        .ifPresent(own -> offsets.put(partition, own)));
+            }
             complete = true;
         } catch (WakeupException e) {
             consumer.wakeup(); // It belongs to the next poll.
@@ -99,6 +134,25 @@ final class QuietOffsets {
         dueAt = System.nanoTime() + schedule.afterAssignment().toNanos();
         offsets.entrySet().removeIf(each -> !isCurrent(consumer, group, each.getKey(), each.getValue()));
         return offsets;
+    }
+
+    /**
+     * {@return the last commit of this member, if the group has lost it} It counts only if the consumer stands exactly
+     * there, so it replaces neither a later commit nor a replay. The deletion of a topic also removes its offsets, so a
+     * missing offset counts only if the topic is certainly the same.
+     */
+    private Optional<OffsetAndMetadata> undone(
+            Consumer<?, ?> consumer,
+            ConsumerGroupMetadata group,
+            TopicPartition partition,
+            @Nullable OffsetAndMetadata reported) {
+        String topic = partition.topic();
+        return history.missed(group, partition, reported)
+                .filter(own -> positions.isAt(consumer, partition, own.offset()))
+                .filter(own -> reported != null
+                        || new SeekBack(consumer, history)
+                                .exists(group, topic, topics.ids().get(topic)))
+                .map(Commit::sent);
     }
 
     /**
@@ -145,7 +199,10 @@ final class QuietOffsets {
     }
 
     void committed() {
+        hasNewCommit |= hasUncommittedOffsets;
+        hasUncommittedOffsets = false;
         if (complete) {
+            mayBeUndone = false;
             dueAt = System.nanoTime() + schedule.afterCommit().toNanos();
         }
         awaitPoll();
