@@ -4,6 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -69,18 +72,22 @@ final class IgnoredVariables {
         }
     }
 
-    private List<String> variables() {
-        return underlying(SystemEnvironmentPropertySource.class)
-                .flatMap(source -> Stream.of(source.getPropertyNames()))
-                .sorted()
-                .toList();
+    private Set<String> variables() {
+        Set<String> names = new TreeSet<>();
+        for (ConfigurationPropertySource source : sources) {
+            if (source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource variables) {
+                names.addAll(variables.getSource().keySet());
+            }
+        }
+        return names;
     }
 
     /** Whether Spring binds a variable also depends on the spelling of the files, so only a trial can show it. */
     private List<ConfigurationPropertySource> withTrialValue(String variable) {
         var trial = new SystemEnvironmentPropertySource(
                 StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME, Map.of(variable, TRIAL_VALUE));
-        return Stream.concat(Stream.ofNullable(ConfigurationPropertySource.from(trial)), sources.stream())
+        return Stream.concat(
+                        Stream.of(Objects.requireNonNull(ConfigurationPropertySource.from(trial))), sources.stream())
                 .toList();
     }
 
@@ -91,17 +98,11 @@ final class IgnoredVariables {
 
     private boolean isInPlaceholder(String variable) {
         Pattern placeholder = Pattern.compile(Pattern.quote("${" + variable) + "[:}]");
-        return underlying(EnumerablePropertySource.class)
-                .flatMap(source ->
-                        Stream.of(source.getPropertyNames()).map(name -> String.valueOf(source.getProperty(name))))
-                .anyMatch(placeholder.asPredicate());
-    }
-
-    private <T> Stream<T> underlying(Class<T> type) {
         return sources.stream()
-                .map(ConfigurationPropertySource::getUnderlyingSource)
-                .filter(type::isInstance)
-                .map(type::cast);
+                .anyMatch(source -> source.getUnderlyingSource() instanceof EnumerablePropertySource<?> properties
+                        && Stream.of(properties.getPropertyNames())
+                                .map(name -> String.valueOf(properties.getProperty(name)))
+                                .anyMatch(placeholder.asPredicate()));
     }
 
     private static String letters(String name) {
