@@ -4,12 +4,16 @@ import static io.github.kafkatxn.contract.support.WithThreeNodes.REPLICAS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.TopicRecord;
+import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.support.WithThreeNodes;
 import io.github.kafkatxn.processor.Topic;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -83,6 +87,26 @@ class IndependentTopicsTest {
         shop.valuesUntil(shop.payments, "other");
         assertThat(shop.valuesUntil(shop.orders, "b")).containsExactly("a", "b");
         assertThat(outbox.failure().orElseThrow()).hasMessageContaining("no partition 9");
+    }
+
+    @Test
+    void aRowThatKafkaRejectsWaitsUntilItsTopicTakesIt(ReferenceCluster kafka) throws Exception {
+        FaultRule refusal = kafka.faults()
+                .on(ApiKey.PRODUCE)
+                .topic(shop.orders.name())
+                .everyTime()
+                .answerWith(Errors.INVALID_RECORD);
+        Outbox outbox = start();
+        shop.send(outbox, shop.orders, List.of("rejected"), List.of());
+        shop.send(outbox, List.of("other"));
+
+        shop.valuesUntil(shop.payments, "other");
+
+        Shop.await(() -> shop.query("SELECT id FROM #outbox").size() < 2);
+        assertThat(shop.query("SELECT id FROM #outbox")).containsExactly("1");
+        refusal.remove();
+        shop.awaitEmpty("outbox");
+        assertThat(kafka.records(shop.orders.name())).map(TopicRecord::value).containsExactly("rejected");
     }
 
     @Test

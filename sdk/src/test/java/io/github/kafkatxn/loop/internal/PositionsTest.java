@@ -103,6 +103,17 @@ class PositionsTest {
         assertThat(positions.invalid(A, 0)).isPresent();
     }
 
+    /** The consumer can report a missing offset again after the seek to the start. */
+    @Test
+    void aLateReportOfAMissingOffsetDropsNoWaitingRecord() {
+        begin();
+        poll(A, 0, 2);
+
+        assertThat(positions.invalid(A, -1)).isEmpty();
+
+        assertThat(take()).isEqualTo("0@0 0@1");
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aPartitionThatFailsLaterOrAfterACommitDoesNotWaitForThePermitsOfOthers(boolean commits) {
@@ -157,6 +168,20 @@ class PositionsTest {
         assertThat(take()).isEmpty();
         assertThat(isRead(A)).isFalse();
         assertThat(consumer.position(A)).isEqualTo(5);
+    }
+
+    /** A commit of a lower position would repeat records. */
+    @ParameterizedTest
+    @CsvSource({"1, false", "2, false", "3, true"})
+    void onlyAnEmptyPollThatPassesMarkersNeedsACommit(long position, boolean commits) {
+        begin();
+        poll(A, 0, 2);
+        commitAll();
+        var next = Map.of(A, new OffsetAndMetadata(position));
+
+        positions.polled(new ConsumerRecords<>(Map.of(), next), List::size, now);
+
+        assertThat(positions.unstored(now + MINUTE)).isEqualTo(commits ? next : Map.of());
     }
 
     @ParameterizedTest

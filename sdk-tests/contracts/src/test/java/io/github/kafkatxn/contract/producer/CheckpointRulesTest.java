@@ -3,6 +3,7 @@ package io.github.kafkatxn.contract.producer;
 import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.retry;
+import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerInterceptor;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -341,6 +343,20 @@ class CheckpointRulesTest extends ProducerFixture {
         assertStops(last(), "an interceptor has changed its record");
     }
 
+    /** The next start would not find such a checkpoint, or would refuse it. */
+    @ParameterizedTest
+    @ValueSource(classes = {MasksKeys.class, ChoosesThePartition.class})
+    void anInterceptorMayNotChangeTheKeyOrThePartition(Class<?> interceptor) {
+        get(probe().admin()
+                .createPartitions(Map.of(checkpoints.topic(), NewPartitions.increaseTo(2)))
+                .all());
+        probe().awaitLeaders(checkpoints.topic(), 2);
+
+        restart(settings().property("interceptor.classes", interceptor.getName()));
+
+        assertStops(last(), "an interceptor has changed its record");
+    }
+
     @Test
     void theSampleOfVersion1IsReadAndWrittenButALaterVersionIsRefused() throws IOException {
         List<String> sample = Files.readAllLines(Path.of("src/test/resources/samples/checkpoint-1/record.txt"));
@@ -418,6 +434,20 @@ class CheckpointRulesTest extends ProducerFixture {
 
         @Override
         public void close() {}
+    }
+
+    public static final class MasksKeys extends AddsHeader {
+        @Override
+        public ProducerRecord<Object, Object> onSend(ProducerRecord<Object, Object> record) {
+            return new ProducerRecord<>(record.topic(), record.partition(), "***", record.value());
+        }
+    }
+
+    public static final class ChoosesThePartition extends AddsHeader {
+        @Override
+        public ProducerRecord<Object, Object> onSend(ProducerRecord<Object, Object> record) {
+            return new ProducerRecord<>(record.topic(), 1, record.key(), record.value());
+        }
     }
 
     public static final class MasksValues extends AddsHeader {

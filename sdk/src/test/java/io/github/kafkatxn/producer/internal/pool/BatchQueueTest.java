@@ -51,6 +51,17 @@ class BatchQueueTest {
     }
 
     @Test
+    void noProducerReceivesABatchWhoseCallerHasGivenUp() {
+        BatchQueue queue = new BatchQueue(2, "localhost:1");
+        PendingBatch ended = batch("orders");
+        PendingBatch open = batch("orders");
+        List.of(open, ended).forEach(queue::giveBack);
+        ended.end(new TimeoutException("the deadline has passed"));
+
+        assertThat(queue.take(Duration.ZERO)).isSameAs(open);
+    }
+
+    @Test
     void aProducerThatCannotConnectLeavesTheFailedBatchesToOthers() {
         BatchQueue queue = new BatchQueue(2, "localhost:1");
         PendingBatch second = batch("slow");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.internal.time.Deadline;
 import io.github.kafkatxn.producer.ProducerSettings;
+import io.github.kafkatxn.result.BatchResult;
 import io.github.kafkatxn.result.BatchResult.NotCommitted;
 import io.github.kafkatxn.result.ErrorClassifier;
 import io.github.kafkatxn.result.ErrorClassifier.Condition;
@@ -103,6 +104,18 @@ class PendingBatchTest {
                 .asString()
                 .contains("Next: create the topic")
                 .doesNotContain("quota");
+    }
+
+    /** A producer can be closed, or fail to connect, before the caller has woken up. */
+    @Test
+    void aCommittedBatchStaysCommitted() {
+        PendingBatch batch = new PendingBatch(List.of(), Deadline.in(Duration.ofMinutes(1)), null);
+        BatchResult committed = new BatchResult.Committed();
+        assertThat(batch.complete(committed)).isTrue();
+
+        batch.reject(ErrorClassifier.classify(Operation.INIT, new TimeoutException(), Condition.NEW));
+
+        assertThat(batch.await(() -> "")).isSameAs(committed);
     }
 
     @Test

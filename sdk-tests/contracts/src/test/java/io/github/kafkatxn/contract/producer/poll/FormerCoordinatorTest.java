@@ -3,6 +3,7 @@ package io.github.kafkatxn.contract.producer.poll;
 import static io.github.kafkatxn.contract.producer.poll.Payer.GROUP;
 import static io.github.kafkatxn.contract.producer.poll.Payer.ORDERS;
 import static io.github.kafkatxn.contract.producer.poll.Payer.POLL;
+import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.Calls.retry;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -82,6 +83,12 @@ class FormerCoordinatorTest extends PollFixture {
                         partitionsOf(answer).forEach(each -> each.setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code()))));
     }
 
+    /** For a whole group, this error ends the question at once. For a partition, it takes five seconds. */
+    @Test
+    void aPollAsksAgainIfTheLastWriterReportsUnstableOffsetsForTheGroup() {
+        assertWaitsForTheWriter(question -> question.answerWith(Errors.UNSTABLE_OFFSET_COMMIT));
+    }
+
     private void assertWaitsForTheWriter(Function<Fault, FaultRule> refusal) {
         start("classic", false);
         pay("a");
@@ -108,6 +115,46 @@ class FormerCoordinatorTest extends PollFixture {
 
         payer.assertPays("a", "b");
         assertThat(refused.hits()).isPositive();
+    }
+
+    /** The consumer asks the current coordinator, and the broker that has acknowledged the offsets lags behind. */
+    @Test
+    void theOldOffsetOfTheLastWriterRepeatsNoRecord() {
+        start("classic", false);
+        pay("a");
+        payer.order("b");
+        payer.meet(Mishap.DOUBT_COMMITTED);
+        kafka.awaitLagZero(GROUP, "orders");
+
+        FaultRule stale = questionsToCoordinator()
+                .clientId("writer")
+                .changeAnswer(
+                        OffsetFetchResponseData.class,
+                        answer -> partitionsOf(answer).forEach(each -> each.setCommittedOffset(1)));
+
+        payer.assertPays("a", "b");
+        assertThat(stale.hits()).isPositive();
+    }
+
+    /** The program leaves the seek to its next {@code Transaction.poll}. */
+    @Test
+    void aDoubtAboutADirectPollRepeatsNoRecord() {
+        start("classic", false);
+        pay("a");
+        FaultRule stale = replaceCoordinatorUnnoticed();
+        payer.order("b");
+        payer.strike(Mishap.DOUBT_COMMITTED);
+
+        var orders = payer.await(() -> payer.consumer.poll(POLL));
+        try (var transaction = payer.begin()) {
+            Payer.pay(transaction, orders);
+            transaction.sendOffsetsToTransaction(orders.nextOffsets(), payer.consumer.groupMetadata());
+            assertThat(error(retry(transaction::commit)).inDoubt()).isTrue();
+        }
+        payer.recreate();
+
+        payer.assertPays("a", "b");
+        assertThat(stale.hits()).isPositive();
     }
 
     @ParameterizedTest

@@ -123,6 +123,25 @@ class PollHabitsTest extends PollFixture {
         payer.repeatUntil(payer::step, () -> payer.payments().equals(List.of("a")));
     }
 
+    /** This seek has its effect, although the earlier records come again. */
+    @Test
+    void aSeekPastAnUnreadableRecordGetsNoWarning() {
+        payer.order("a", UNREADABLE);
+        payer.start("assign");
+        try (var transaction = payer.begin()) {
+            pay(transaction, payer.awaitRecords(transaction));
+            assertThatThrownBy(() -> payer.awaitRecords(transaction))
+                    .isInstanceOf(RecordDeserializationException.class);
+        }
+
+        payer.consumer.seek(ORDERS, 2);
+
+        try (var log = new CapturedLog()) {
+            payer.assertPays("a");
+            assertThat(log.lines("ignores the seek")).isEmpty();
+        }
+    }
+
     /** The warning about a seek gives this advice. */
     @ParameterizedTest
     @CsvSource({"1, b c d", "3, d"})

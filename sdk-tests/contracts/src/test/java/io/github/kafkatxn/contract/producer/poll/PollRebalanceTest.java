@@ -184,7 +184,7 @@ class PollRebalanceTest extends PollFixture {
     void aCommitSyncAfterARebalanceRepeatsNoRecordOfAnotherMember() {
         payer.start("classic").order("a");
         try (var transaction = payer.begin()) {
-            pay(transaction, payer.awaitRecords(transaction));
+            payer.awaitRecords(transaction);
             removeMembers();
             payWithOther();
             payer.rebalance(transaction);

@@ -91,6 +91,20 @@ class PollRecoveryTest extends PollFixture {
         payer.assertPays("a", "b");
     }
 
+    /** Only the offsets behind markers wait for the next commit. */
+    @Test
+    void theOffsetsOfACommittedDoubtAreNotSentAgain() {
+        payer.start("assign").order("a");
+        payer.meet(Mishap.DOUBT_COMMITTED);
+        kafka.awaitLagZero(GROUP, "orders");
+        payer.consumer.pause(List.of(ORDERS));
+        kafka.requests().clear();
+
+        payer.step();
+
+        assertThat(kafka.requests().on(ApiKey.TXN_OFFSET_COMMIT).list()).isEmpty();
+    }
+
     @Test
     @Tag("exhaustive")
     void aPollWithoutTheCommittedOffsetsReturnsNothingAndTheNextOneSeeks() {

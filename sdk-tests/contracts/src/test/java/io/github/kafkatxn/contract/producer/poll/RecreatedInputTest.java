@@ -2,6 +2,7 @@ package io.github.kafkatxn.contract.producer.poll;
 
 import static io.github.kafkatxn.contract.producer.poll.Payer.MORE_ORDERS;
 import static io.github.kafkatxn.contract.producer.poll.Payer.ORDERS;
+import static io.github.kafkatxn.contract.producer.poll.Payer.POLL;
 import static io.github.kafkatxn.contract.producer.poll.Payer.pay;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
@@ -13,6 +14,7 @@ import io.github.kafkatxn.cluster.fault.FaultRule;
 import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.result.Action;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** The commit compares the ids of the polled topics, also where the request for the offsets has no ids. */
@@ -64,14 +66,49 @@ class RecreatedInputTest extends PollFixture {
         assertThat(payer.errors).isEmpty();
     }
 
+    @Test
+    void anInputOfWhichTheTransactionHasOnlyMarkersIsReadFromItsBeginning() {
+        kafka.produceAborted("orders", null, new byte[1], Map.of());
+        try (var transaction = payer.start("assign").begin()) {
+            payer.repeatUntil(() -> transaction.poll(payer.consumer, POLL), () -> payer.consumer.position(ORDERS) == 2);
+            recreateWith("a", "b");
+
+            assertThat(error(transaction.commit()).action()).isEqualTo(Action.ABORT_AND_RESET_POSITIONS);
+        }
+
+        payer.assertPays("a", "b");
+    }
+
+    /** The group has the same offset as before the failure, but it belongs to the new topic. */
+    @Test
+    void theCommitOfAnotherOwnerInTheNewTopicStays() {
+        payer.start("assign").orderAndPay("a");
+        payer.order("deleted");
+        try (var transaction = payer.begin()) {
+            pay(transaction, payer.awaitRecords(transaction));
+            recreateWith("b");
+            assertThat(error(transaction.commit()).action()).isEqualTo(Action.ABORT_AND_RESET_POSITIONS);
+        }
+
+        try (var other = new Payer(kafka, "other").start("assign")) {
+            other.repeatUntil(other::step, () -> other.payments().contains("b"));
+        }
+
+        payer.assertPays("a", "b");
+    }
+
+    private void recreateWith(String... orders) {
+        get(payer.admin.deleteTopics(List.of("orders")).all());
+        kafka.createTopics("orders:1");
+        payer.order(orders);
+    }
+
     /** The producer has never sent offsets for the topic, so only the consumer knows its old id. */
     private void assertRecreationIsNoticed() {
         payer.start("assign").order("deleted");
         try (var transaction = payer.begin()) {
             pay(transaction, payer.awaitRecords(transaction));
-            get(payer.admin.deleteTopics(List.of("orders")).all());
-            kafka.createTopics("orders:1");
-            payer.order("a", "b");
+            recreateWith("a", "b");
 
             assertThat(error(transaction.commit()).action()).isEqualTo(Action.ABORT_AND_RESET_POSITIONS);
         }

@@ -57,6 +57,20 @@ class PoolResultsTest extends ProducerFixture {
         }
     }
 
+    /** A repetition of this commit cannot succeed, and its error would hide the cause. */
+    @Test
+    void aFencedCommitIsInDoubtWithoutAWaitForTheDeadline() {
+        String out = topic("out");
+        FaultRule fence = cluster().faults().on(ApiKey.END_TXN).answerWith(Errors.PRODUCER_FENCED);
+        try (TransactionPool<String, String> pool = pool(defaults(), 1)) {
+            assertThat(send(pool, LONG, out, "a"))
+                    .isInstanceOfSatisfying(
+                            BatchResult.InDoubt.class,
+                            doubt -> assertThat(doubt.error().message()).contains("fences the current one"));
+        }
+        assertThat(fence.hits()).isOne();
+    }
+
     @Test
     void oldMetadataDoesNotProveThatAPartitionIsMissing() {
         String out = topic("out");
