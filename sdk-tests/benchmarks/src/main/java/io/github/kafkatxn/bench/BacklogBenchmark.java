@@ -2,6 +2,7 @@ package io.github.kafkatxn.bench;
 
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
@@ -11,7 +12,7 @@ import java.util.concurrent.Callable;
  */
 final class BacklogBenchmark {
     /** Small records for a backlog that outlasts a measurement on 2 cores. */
-    private static final int RECORDS = Integer.getInteger("bench.records", 3_000_000);
+    static final int RECORDS = Integer.getInteger("bench.records", 3_000_000);
 
     private BacklogBenchmark() {}
 
@@ -28,6 +29,9 @@ final class BacklogBenchmark {
         for (String id : candidates.keySet()) {
             report.addSpread(id + " records/s", measured.spread(id, Long::doubleValue), 0);
             report.addRatios(id + "/plain", measured.ratios(id, Candidate.PLAIN.id, Long::doubleValue));
+        }
+        for (Candidate own : List.of(Candidate.PROCESSOR, Candidate.RECORD_LOOP)) {
+            report.addRatios(own.id + "/spring", measured.ratios(own.id, Candidate.SPRING.id, Long::doubleValue));
         }
         report.print();
     }

@@ -21,6 +21,8 @@ final class Bench {
             delay        the time from a request until its two records are visible, on three replicas, at 20 and 200
                          requests/s: pool, outbox, plain-pool, loop, record-loop, processor and plain-loop, 3 minutes
             backlog      records/s on one broker: processor, loop, record-loop, spring, streams and plain, 4 minutes
+            shapes       short backlogs for processor, record-loop and plain, to compare two versions: three output
+                         topics, 24 partitions, records of 10 KB, and tracing, 2 minutes
             pool         compares TransactionPool with one producer behind a lock, for 64 threads that commit 3 records
                          at a time, 1 minute
             send         compares Transaction.send with KafkaProducer.send
@@ -32,13 +34,13 @@ final class Bench {
             -Dbench.only=REGEX   measures only the candidates with a matching name, such as processor
             -Dbench.jvm=OPTIONS  makes Maven pass options to the JVM of the benchmark, such as -XX:StartFlightRecording
                                  or these two:
-            -Dbench.records=N    the size of a backlog, default 3000000
+            -Dbench.records=N    the size of a backlog, default 3000000; shapes takes parts of it
             -Dbench.warmUp=N     the seconds of the warm-up of each cluster in transaction, delay and backlog, default 75;
                                  at least one round
             """;
 
     private static final List<String> BENCHMARKS =
-            List.of("transaction", "delay", "backlog", "pool", "send", "tracing", "check", "late-commit");
+            List.of("transaction", "delay", "backlog", "shapes", "pool", "send", "tracing", "check", "late-commit");
 
     private Bench() {}
 
@@ -70,6 +72,7 @@ final class Bench {
                                 .run(parts.isEmpty() ? TransactionBenchmark.PARTS : parts);
                     case "delay" -> new DelayBenchmark(rounds).run(clusters.of(Kind.THREE_BROKERS), clusters.warmUp());
                     case "backlog" -> BacklogBenchmark.run(rounds, clusters.of(Kind.ONE_BROKER), clusters.warmUp());
+                    case "shapes" -> new ShapesBenchmark(rounds, clusters.of(Kind.ONE_BROKER)).run();
                     default -> {
                         clusters.stop();
                         runAlone(benchmark, rounds);

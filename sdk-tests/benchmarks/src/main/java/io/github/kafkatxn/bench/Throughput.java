@@ -40,6 +40,19 @@ final class Throughput {
         }
     }
 
+    /**
+     * {@return the records per second from the start of a copy to its last commit} A short input is enough for that.
+     */
+    @SuppressWarnings("try") // The copy only has to run.
+    static long ofWholeInput(Broker broker, Copy copy, String input, String output) throws Exception {
+        Throughput throughput = new Throughput(broker);
+        long records = broker.endOffsets(input);
+        long start = System.nanoTime();
+        try (Copy.Running running = copy.start(broker.bootstrapServers(), throughput.group, input, output)) {
+            return Math.round(records * 1e9 / (throughput.nextCommit(records - 1).nanoTime - start));
+        }
+    }
+
     private long measure(long records) throws Exception {
         nextCommit(0);
         Thread.sleep(SKIPPED.toMillis());
