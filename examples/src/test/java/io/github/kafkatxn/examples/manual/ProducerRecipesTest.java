@@ -56,8 +56,8 @@ class ProducerRecipesTest {
         var orders = List.of(order("10 EUR"), order("20 EUR"));
         try (var producer = ready(settings(kafka))) {
             var calls = new ArrayList<CompletableFuture<ProducerRecord<String, String>>>();
-            orders.forEach(order -> calls.add(CompletableFuture.supplyAsync(
-                    () -> toPayment(order), Thread.ofPlatform().daemon()::start)));
+            orders.forEach(order ->
+                    calls.add(CompletableFuture.supplyAsync(() -> toPayment(order), Thread::startVirtualThread)));
             var payments = calls.stream().map(CompletableFuture::join).toList();
             try (var transaction = producer.beginTransaction().orElseThrow()) {
                 payments.forEach(transaction::send);

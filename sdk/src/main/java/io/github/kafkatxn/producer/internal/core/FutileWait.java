@@ -1,35 +1,65 @@
 package io.github.kafkatxn.producer.internal.core;
 
 import io.github.kafkatxn.internal.time.Deadline;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import java.util.function.DoubleSupplier;
 
 /**
- * Tells an outage from a wait for records that cannot succeed. A pool or a processor with one replica waits longer than
- * usual, so that a broker can return. But a broker may also refuse the login of the client, or a record batch that the
- * client then splits without end. The client reports both only at its delivery timeout, and only another attempt helps.
+ * Tells an outage from a wait that cannot succeed. A call waits long, so that a broker can return. But a broker may
+ * also refuse the login of the client, or a record batch that the client then splits without end. The client reports
+ * both only as a timeout, and only a new client or another attempt helps. So such a wait ends after the usual time.
  *
- * <p>One instance watches one wait. Not thread-safe.
+ * <p>One instance watches one wait. Thread-safe, because the {@link DeadlineInterrupter} asks too.
  */
 public final class FutileWait {
-    private final ProducerCore<?, ?> core;
-    private final Deadline usualEnd;
-    private double lastSplits = Double.POSITIVE_INFINITY;
+    /** A producer needs no longer than this while its brokers are healthy. */
+    static final Duration USUAL = Duration.ofSeconds(5);
 
-    FutileWait(ProducerCore<?, ?> core, Deadline usualEnd) {
-        this.core = core;
+    /** For a wait that only its deadline ends. */
+    static final FutileWait NEVER = new FutileWait(Deadline.in(Duration.ZERO), () -> false);
+
+    private final Deadline usualEnd;
+    private final BooleanSupplier sign;
+    private volatile boolean ended;
+
+    /** @param sign says whether the wait is futile; is only asked after the usual end */
+    FutileWait(Deadline usualEnd, BooleanSupplier sign) {
         this.usualEnd = usualEnd;
+        this.sign = sign;
+    }
+
+    /**
+     * {@return a sign that appears when a counter grows between two questions} The client sends records again after a
+     * refusal. So an old refusal is no sign, because the records may now wait for an outage.
+     */
+    static BooleanSupplier keepsGrowing(DoubleSupplier refusals) {
+        return new BooleanSupplier() {
+            private double last = Double.POSITIVE_INFINITY;
+
+            @Override
+            public synchronized boolean getAsBoolean() {
+                double earlier = last;
+                last = refusals.getAsDouble();
+                return last > earlier;
+            }
+        };
     }
 
     public Deadline usualEnd() {
         return usualEnd;
     }
 
-    /** {@return whether the usual time is over, and the wait is futile} Call it repeatedly: an old split is no sign. */
+    /** {@return whether the usual time is over, and the wait is futile} Call it repeatedly. It stays true. */
     public boolean mustEnd() {
-        if (!usualEnd.hasPassed()) {
-            return false;
+        if (!ended && usualEnd.hasPassed() && sign.getAsBoolean()) {
+            ended = true;
         }
-        double earlier = lastSplits;
-        lastSplits = core.splitBatches.getAsDouble();
-        return lastSplits > earlier || core.refusedLogins.getAsDouble() > 0;
+        return ended;
+    }
+
+    /** {@return whether {@link #mustEnd} has been true} */
+    boolean hasEnded() {
+        return ended;
     }
 }

@@ -7,13 +7,13 @@ import io.github.kafkatxn.result.Operation;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.result.internal.ErrorBuilder;
 import java.time.Duration;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** Waits until the brokers have the records of one transaction. Only the thread that began it may wait. */
 public final class RecordDelivery {
-    private static final Duration FUTILITY_CHECK = Duration.ofMillis(500);
-
     private final ProducerCore<?, ?> core;
     private final BareTransaction<?, ?> transaction;
     private final TransactionEnd<?, ?> end;
@@ -47,16 +47,11 @@ public final class RecordDelivery {
     TxnError flush(Deadline deadline) {
         if (!flushed && !failure.isFinal()) {
             FutileWait futile = beginWait(deadline);
-            RuntimeException late = flushClient(futile.usualEnd());
-            while (usualWait != null
-                    && late instanceof TimeoutException
-                    && !deadline.hasPassed()
-                    && isClientRunning()) {
-                if (futile.mustEnd()) {
-                    end.recordsAreStuck();
-                    return notDelivered(late, futile.usualEnd(), "");
-                }
-                late = flushClient(deadline.within(FUTILITY_CHECK));
+            RuntimeException late = flushClient(deadline, futile);
+            if (late != null && futile.hasEnded()) {
+                end.recordsAreStuck();
+                return notDelivered(
+                        late, futile.usualEnd(), end.hasRefusedLogin() ? ", and a broker refuses the login" : "");
             }
             if (late != null) {
                 return notDelivered(
@@ -66,19 +61,31 @@ public final class RecordDelivery {
         return transaction.failure().orElse(null);
     }
 
-    /** The producer has longer timeouts only for an outage. So a {@link FutileWait} ends after the usual time. */
+    /**
+     * The producer has longer timeouts only for an outage, so an endless split of a record batch ends a wait after the
+     * usual time. Without this call a split ends no wait, because a slow transaction can also split many batches.
+     */
     public void endFutileWaitsAfter(Duration usual) {
         usualWait = usual;
     }
 
     /** {@return the watch for a wait for records, which begins now} */
     public FutileWait beginWait(Deadline deadline) {
-        return new FutileWait(core, usualWait == null ? deadline : deadline.within(usualWait));
+        boolean endsAtSplits = usualWait != null;
+        BooleanSupplier refused = FutileWait.keepsGrowing(
+                () -> core.refusedLogins.getAsDouble() + (endsAtSplits ? core.splitBatches.getAsDouble() : 0));
+        return new FutileWait(
+                deadline.within(Objects.requireNonNullElse(usualWait, FutileWait.USUAL)),
+                () -> !deadline.hasPassed() && (refused.getAsBoolean() || !isClientRunning()));
     }
 
     /** {@return why the wait for the records has ended early, or null} That does not fail the transaction. */
     public @Nullable RuntimeException flushClient(Deadline deadline) {
-        RuntimeException late = core.calls.once(Operation.SEND, deadline, core.client::flush);
+        return flushClient(deadline, FutileWait.NEVER);
+    }
+
+    private @Nullable RuntimeException flushClient(Deadline deadline, FutileWait futile) {
+        RuntimeException late = core.calls.once(Operation.SEND, deadline, futile, core.client::flush);
         flushed = late == null;
         return late;
     }
