@@ -57,14 +57,14 @@ class ProducerSettingsTest {
                 .containsEntry("linger.ms", 5)
                 .containsEntry("batch.size", 65_536)
                 .containsEntry("retry.backoff.ms", 2)
-                .containsEntry("transaction.timeout.ms", 40_000)
-                .containsEntry("delivery.timeout.ms", 30_000)
+                .containsEntry("transaction.timeout.ms", 60_000)
+                .containsEntry("delivery.timeout.ms", 45_000)
                 .containsEntry("request.timeout.ms", 15_000);
         assertThat(settings.properties())
                 .hasEntrySatisfying("max.block.ms", value -> assertThat(value).hasToString("10000"));
         assertThat(settings.transactionalId()).isEqualTo("id");
-        assertThat(settings.transactionTimeout()).isEqualTo(Duration.ofSeconds(40));
-        assertThat(settings.callTimeout()).isEqualTo(Duration.ofSeconds(30));
+        assertThat(settings.transactionTimeout()).isEqualTo(Duration.ofSeconds(60));
+        assertThat(settings.callTimeout()).isEqualTo(Duration.ofSeconds(45));
         assertThat(settings.closeTimeout()).isEqualTo(Duration.ofSeconds(10));
         assertThat(settings.listeners()).isEmpty();
     }
@@ -186,13 +186,13 @@ class ProducerSettingsTest {
                         "transaction.two.phase.commit.enable=true",
                         "always false"),
                 invalid(
-                        b -> b.property("delivery.timeout.ms", 40_001),
-                        "delivery.timeout.ms=40001",
-                        "at most transaction.timeout.ms=40000"),
+                        b -> b.property("delivery.timeout.ms", 60_001),
+                        "delivery.timeout.ms=60001",
+                        "at most transaction.timeout.ms=60000"),
                 invalid(
-                        b -> b.property("linger.ms", 20_000),
-                        "linger.ms=20000 plus request.timeout.ms=15000",
-                        "at most delivery.timeout.ms=30000"),
+                        b -> b.property("linger.ms", 35_000),
+                        "linger.ms=35000 plus request.timeout.ms=15000",
+                        "at most delivery.timeout.ms=45000"),
                 invalid(
                         b -> b.callTimeout(Duration.ofSeconds(30)).property("max.block.ms", 30_001),
                         "max.block.ms=30001",

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The relay can need several attempts to find the row of a rejected record, and {@code failure()} can be empty
  * meanwhile. If the record is too large, the relay may first report only a timeout. Messages can name
- * {@code callTimeout}, which is 30 s, or {@code max.block.ms} if that is longer.
+ * {@code callTimeout}, which is 45 s, or {@code max.block.ms} if that is longer.
  *
  * <p>A database keeps deleted rows while an older snapshot exists, for example during a backup. With PostgreSQL, the
  * relay skips them up to the oldest open transaction that has called {@code send}. With MySQL and MariaDB, they slow
@@ -191,7 +191,7 @@ public final class Outbox implements AutoCloseable {
     /**
      * {@return why the relay of this instance cannot send records now; empty if it works, if it is {@linkplain #stop()
      * stopped}, or if another relay sends them to the same cluster} The relay notices unavailable brokers only while
-     * rows wait, or when it becomes the active relay. With the default timeouts, it needs up to about 40 s to notice
+     * rows wait, or when it becomes the active relay. With the default timeouts, it needs up to about 55 s to notice
      * them.
      *
      * <p>If the table prefix names no schema, the result also reports rows that an outbox with this name has left in

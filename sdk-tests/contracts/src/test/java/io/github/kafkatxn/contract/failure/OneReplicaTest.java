@@ -1,6 +1,5 @@
 package io.github.kafkatxn.contract.failure;
 
-import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,34 +15,19 @@ import io.github.kafkatxn.contract.support.ProcessorFixture;
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
+import java.time.Duration;
 import java.util.List;
-import java.util.function.UnaryOperator;
-import org.apache.kafka.clients.admin.TransactionDescription;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * With one replica, a processor waits for a broker as long as a loop, because an abort can end the committed
+ * With one replica, a processor waits for a broker as long as Kafka's clients, because an abort can end the committed
  * transaction before it (KAFKA-20734). With three, it keeps the short timeouts that make a takeover and a stop quick.
  */
 @OnCluster(REFERENCE)
 class OneReplicaTest extends ProcessorFixture {
-
-    @ParameterizedTest
-    @CsvSource({"1, 1, 40000", "1, 3, 40000", "3, 1, 40000", "3, 3, 10000"})
-    void theTransactionTimeoutDependsOnTheReplicas(int ofInput, int ofOutput, long timeout) {
-        assertThat(timeoutsInUse(withReplicas(ofInput, ofOutput), builder -> builder))
-                .containsOnly(timeout);
-    }
-
-    @Test
-    void theTimeoutOfTheApplicationStays() {
-        assertThat(timeoutsInUse(
-                        withReplicas(1, 1), builder -> builder.producerProperty("transaction.timeout.ms", 10_000)))
-                .containsOnly(10_000L);
-    }
 
     @Test
     @WithKafka(properties = "transaction.max.timeout.ms=15000")
@@ -63,7 +47,7 @@ class OneReplicaTest extends ProcessorFixture {
         }
     }
 
-    /** Each lost request costs {@code request.timeout.ms}. Two of them outlast the short call timeout. */
+    /** The requests arrive after the short call timeout. */
     @ParameterizedTest
     @CsvSource({"1, TXN_OFFSET_COMMIT, false", "1, PRODUCE, false", "3, TXN_OFFSET_COMMIT, true"})
     @Tag("exhaustive")
@@ -74,13 +58,13 @@ class OneReplicaTest extends ProcessorFixture {
         Fault requests = request == ApiKey.PRODUCE
                 ? cluster().faults().on(request).topic(topics.out())
                 : cluster().faults().on(request).group(topics.group());
-        FaultRule lost = requests.times(2).dropBeforeHandling();
+        FaultRule late = requests.times(replicas == 1 ? 1 : 2).delay(Duration.ofSeconds(8));
 
         start(copying(topics).listener(events));
 
         awaitLagZero(topics);
         assertExactlyOnce(topics);
-        assertThat(lost.hits()).isEqualTo(2);
+        assertThat(late.hits()).isPositive();
         assertThat(!events.repeats().isEmpty()).as("a repeated transaction").isEqualTo(aborts);
     }
 
@@ -124,23 +108,5 @@ class OneReplicaTest extends ProcessorFixture {
 
     private ProcessorBuilder<ExactlyOnceProcessor> copying(Topics topics) {
         return withDefaults(topics).on(topics.input(), topics.copy());
-    }
-
-    /** {@return the transaction timeouts of both producers, after each has had a turn with a known output} */
-    private List<Long> timeoutsInUse(Topics topics, UnaryOperator<ProcessorBuilder<ExactlyOnceProcessor>> settings) {
-        ProcessorEvents events = new ProcessorEvents();
-        start(settings.apply(copying(topics)).transactionListener(events));
-        for (int i = 0; i < 4; i++) {
-            feed(topics, 0, 1);
-            awaitLagZero(topics);
-        }
-        assertExactlyOnce(topics);
-        return get(probe().admin()
-                        .describeTransactions(events.transactionalIds())
-                        .all())
-                .values()
-                .stream()
-                .map(TransactionDescription::transactionTimeoutMs)
-                .toList();
     }
 }

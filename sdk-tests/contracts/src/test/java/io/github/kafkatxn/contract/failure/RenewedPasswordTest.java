@@ -121,7 +121,7 @@ class RenewedPasswordTest extends LoginFixture {
         };
         Processor processor =
                 start(builder(Member.CLASSIC, topics).listener(listener).on(topics.input(), topics.copy()));
-        // With one replica, the lane also replaces each of its two producers before its first transaction.
+        // The two producers of the lane take turns, and each opens its connections in its first transaction.
         cluster.produce(topics.in(), "key", "first");
         whileRunning(processor, () -> values(topics.out()).size() == 1);
         cluster.produce(topics.in(), "key", "second");

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,7 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PoolReplicasTest extends ProducerFixture {
 
     @ParameterizedTest
-    @CsvSource({"1, , 40000", "3, , 10000", "1, 10000, 10000"})
+    @CsvSource({"1, , 60000", "3, , 10000", "1, 10000, 10000"})
     void theTransactionTimeoutDependsOnTheReplicasUnlessItIsSet(int replicas, Integer given, long used) {
         String out = probe().createTopic(unique("out"), 1, replicas);
         ProcessorEvents events = new ProcessorEvents();
@@ -51,6 +52,53 @@ class PoolReplicasTest extends ProducerFixture {
                 .extracting(TransactionDescription::transactionTimeoutMs)
                 .containsExactly(used);
         assertThat(probe().committedValues(out)).containsExactly("a", "b");
+    }
+
+    /** Whichever topic of a batch has one replica, the next batch has Kafka's request timeout. */
+    @ParameterizedTest
+    @CsvSource({"1, 3, 30000", "3, 1, 30000", "3, 3, 3750"})
+    void eachTopicOfABatchCounts(int ofFirst, int ofSecond, int requestTimeout) {
+        String name = unique("out");
+        String first = probe().createTopic(name + "-a", 1, ofFirst);
+        String second = probe().createTopic(name + "-b", 1, ofSecond);
+        try (TransactionPool<String, String> pool =
+                TransactionPool.start(settings().build(), 1, StringSerializer::new, StringSerializer::new)) {
+            assertThat(pool.run(Duration.ofMinutes(1), batch -> {
+                        batch.send(new ProducerRecord<>(first, "a"));
+                        batch.send(new ProducerRecord<>(second, "a"));
+                    }))
+                    .isInstanceOf(BatchResult.Committed.class);
+            FaultRule expected = cluster()
+                    .faults()
+                    .on(ApiKey.PRODUCE)
+                    .topic(first)
+                    .where(ProduceRequestData.class, produce -> produce.timeoutMs() == requestTimeout)
+                    .observe();
+
+            assertThat(send(pool, first, List.of("b"))).isInstanceOf(BatchResult.Committed.class);
+
+            assertThat(expected.hits()).isPositive();
+        }
+    }
+
+    /** The producer waits 30 s for the response, but the caller does not. */
+    @Test
+    void aCallEndsAtItsDeadlineWithOneReplica() {
+        String out = probe().createTopic(unique("out"), 1, 1);
+        try (TransactionPool<String, String> pool =
+                TransactionPool.start(settings().build(), 1, StringSerializer::new, StringSerializer::new)) {
+            assertThat(send(pool, out, List.of("a"))).isInstanceOf(BatchResult.Committed.class);
+            assertThat(send(pool, out, List.of("b"))).isInstanceOf(BatchResult.Committed.class);
+            FaultRule lost =
+                    cluster().faults().on(ApiKey.PRODUCE).topic(out).once().dropBeforeHandling();
+
+            BatchResult late = pool.run(Duration.ofSeconds(1), batch -> batch.send(new ProducerRecord<>(out, "c")));
+
+            assertThat(late).isInstanceOf(BatchResult.NotCommitted.class);
+            lost.awaitHit();
+            assertThat(send(pool, out, List.of("d"))).isInstanceOf(BatchResult.Committed.class);
+        }
+        assertThat(probe().committedValues(out)).containsExactly("a", "b", "d");
     }
 
     @Test
@@ -90,7 +138,7 @@ class PoolReplicasTest extends ProducerFixture {
                 .containsExactly("first", values.get(0), "tiny");
     }
 
-    /** Each lost request costs {@code request.timeout.ms}. Three of them outlast the usual delivery timeout. */
+    /** The request arrives after the usual delivery timeout. */
     @Test
     @Tag("exhaustive")
     void aBatchWaitsForItsBrokerWithoutAnAbort() {
@@ -101,7 +149,7 @@ class PoolReplicasTest extends ProducerFixture {
             assertThat(send(pool, out, List.of("b"))).isInstanceOf(BatchResult.Committed.class);
             FaultRule inits =
                     cluster().faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().observe();
-            cluster().faults().on(ApiKey.PRODUCE).topic(out).times(3).dropBeforeHandling();
+            cluster().faults().on(ApiKey.PRODUCE).topic(out).once().delay(Duration.ofSeconds(9));
 
             assertThat(send(pool, out, List.of("c"))).isInstanceOf(BatchResult.Committed.class);
             assertThat(inits.hits()).isZero();
