@@ -60,7 +60,8 @@ class NoticesTest {
     private static String libraryOf(String file) {
         // Omits what differs between the two jars, and the folder of a platform.
         String name = file.replaceFirst(
-                file.endsWith(".class") ? "^(io/github/kafkatxn/shaded|com/fasterxml|tools|org/apache|org)/" : ".*/", "");
+                file.endsWith(".class") ? "^(io/github/kafkatxn/shaded|com/fasterxml|tools|org/apache|org)/" : ".*/",
+                "");
         return LIBRARIES.keySet().stream()
                 .filter(name::startsWith)
                 .max(Comparator.comparingInt(String::length))

@@ -1,5 +1,7 @@
 package io.github.kafkatxn.contract.failure;
 
+import org.junit.jupiter.api.TestInstance.Lifecycle;
+import org.junit.jupiter.api.TestInstance;
 import static io.github.kafkatxn.contract.support.Calls.error;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.OWN;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,6 +17,7 @@ import io.github.kafkatxn.result.TxnError;
 import java.io.IOException;
 import java.time.Duration;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
@@ -26,85 +29,91 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * refused login ends its wait.
  */
 @OnCluster(OWN)
+@TestInstance(Lifecycle.PER_METHOD)
 @Execution(ExecutionMode.CONCURRENT)
 @SuppressWarnings("FutureReturnValueIgnored")
 class RefusedInTransactionTest extends LoginFixture {
     private static final Duration FOR_EVER = Duration.ofMinutes(15);
+    private static final String OUT = "out";
+    private static final int LEADER = 0;
+    private static final int COORDINATOR = 1;
+
+    @Override
+    int nodes() {
+        return 2;
+    }
 
     @Test
     void aRefusedLoginEndsTheWaitForRecordsAndForTheirAbort() throws IOException {
-        String out = topic("out", 1);
         try (var producer = patientProducer()) {
-            Transaction<String, String> transaction = beginWithRecord(producer, out);
-            renewAtNext(ApiKey.PRODUCE);
-            transaction.send(new ProducerRecord<>(out, "second"));
+            Transaction<String, String> transaction = beginWithRecord(producer);
+            write("new");
+            refuseOldLogin();
+            cluster.faults().on(ApiKey.PRODUCE).fromClients().once().closeBeforeHandling();
+            transaction.send(new ProducerRecord<>(OUT, "second"));
 
             TxnError failure = error(transaction.commit());
 
             assertThat(failure.action()).isEqualTo(Action.ABORT_AND_REPLAY);
             assertThat(failure.message()).contains("a broker refuses the login");
             assertThat(transaction.abort().action()).contains(Action.RECREATE);
-            assertContinues(producer, out);
+            assertContinues(producer);
         }
     }
 
     @Test
-    void aRefusedLoginEndsTheWaitForACommit() throws IOException {
-        String out = topic("out", 1);
+    void aRefusedLoginEndsTheWaitForACommit() {
         try (var producer = patientProducer()) {
-            Transaction<String, String> transaction = beginWithRecord(producer, out);
-            renewAtNext(ApiKey.END_TXN);
+            Transaction<String, String> transaction = beginWithRecord(producer);
+            refuseAtCoordinator();
 
             TxnError failure = error(transaction.commit());
 
             assertThat(failure.action()).isEqualTo(Action.RECREATE);
             assertThat(failure.inDoubt()).isTrue();
-            assertContinues(producer, out);
+            assertContinues(producer);
         }
     }
 
     @Test
-    void aRefusedLoginEndsTheWaitForAnAbort() throws IOException {
-        String out = topic("out", 1);
+    void aRefusedLoginEndsTheWaitForAnAbort() {
         try (var producer = patientProducer()) {
-            Transaction<String, String> transaction = beginWithRecord(producer, out);
-            renewAtNext(ApiKey.END_TXN);
+            Transaction<String, String> transaction = beginWithRecord(producer);
+            refuseAtCoordinator();
 
             assertThat(transaction.abort().action()).contains(Action.RECREATE);
-            assertContinues(producer, out);
+            assertContinues(producer);
         }
     }
 
     /** A broker that has just started can refuse one login. The slow responses after it are an outage. */
     @Test
     void oneRefusalEndsNoWaitForRecords() {
-        String out = topic("out", 1);
         try (var producer = patientProducer()) {
-            Transaction<String, String> transaction = beginWithRecord(producer, out);
+            Transaction<String, String> transaction = beginWithRecord(producer);
             FaultRule refusal = refuseOneLoginAtNext(ApiKey.PRODUCE);
             cluster.faults().on(ApiKey.PRODUCE).fromClients().once().delay(Duration.ofSeconds(6));
-            transaction.send(new ProducerRecord<>(out, "second"));
+            transaction.send(new ProducerRecord<>(OUT, "second"));
 
             transaction.commit().orElseThrow();
 
             assertThat(refusal.hits()).isOne();
-            assertThat(values(out)).containsExactly("first", "second");
+            assertThat(values(OUT)).containsExactly("first", "second");
         }
     }
 
     @Test
     void aRefusalBeforeTheCommitDoesNotEndItsWait() {
-        String out = topic("out", 1);
         try (var producer = patientProducer()) {
-            Transaction<String, String> transaction = beginWithRecord(producer, out);
+            Transaction<String, String> transaction = beginWithRecord(producer);
             FaultRule refusal = refuseOneLoginAtNext(ApiKey.PRODUCE);
             cluster.faults().on(ApiKey.END_TXN).once().delay(Duration.ofSeconds(6));
-            transaction.send(new ProducerRecord<>(out, "second"));
+            transaction.send(new ProducerRecord<>(OUT, "second"));
 
             transaction.commit().orElseThrow();
 
             assertThat(refusal.hits()).isOne();
-            assertThat(values(out)).containsExactly("first", "second");
+            assertThat(values(OUT)).containsExactly("first", "second");
         }
     }
 
@@ -113,35 +122,50 @@ class RefusedInTransactionTest extends LoginFixture {
                 .transactionTimeout(FOR_EVER)
                 .callTimeout(FOR_EVER)
                 .property("delivery.timeout.ms", (int) FOR_EVER.toMillis())
+                .bootstrapServers(cluster.bootstrapServers().split(",", -1)[LEADER])
                 .build();
+        cluster.createTopics(OUT);
+        cluster.moveLeader(new TopicPartition(OUT, 0), LEADER);
+        try (var first = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
+            first.init().orElseThrow(); // creates __transaction_state
+        }
+        cluster.moveTransactionCoordinator(settings.transactionalId(), COORDINATOR);
         return TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new);
     }
 
-    private static Transaction<String, String> beginWithRecord(
-            TransactionalProducer<String, String> producer, String topic) {
+    private static Transaction<String, String> beginWithRecord(TransactionalProducer<String, String> producer) {
         Transaction<String, String> transaction =
                 producer.init().orElseThrow().beginTransaction().orElseThrow();
-        assertThat(transaction.send(new ProducerRecord<>(topic, "first"))).succeedsWithin(TIMEOUT);
+        assertThat(transaction.send(new ProducerRecord<>(OUT, "first"))).succeedsWithin(TIMEOUT);
         return transaction;
     }
 
-    /** The request loses its connection, and the broker refuses each further login with the old password. */
-    private void renewAtNext(ApiKey request) throws IOException {
-        write("new");
-        refuseOldLogin();
-        cluster.faults().on(request).fromClients().once().closeBeforeHandling();
+    /** KafkaProducer finds its coordinator through the other node, and drops the request at the refusal. */
+    private void refuseAtCoordinator() {
+        cluster.faults().on(ApiKey.END_TXN).once().closeBeforeHandling();
+        cluster.faults()
+                .on(ApiKey.SASL_AUTHENTICATE)
+                .fromClients()
+                .node(COORDINATOR)
+                .once()
+                .answerWith(Errors.SASL_AUTHENTICATION_FAILED);
     }
 
     private FaultRule refuseOneLoginAtNext(ApiKey request) {
         cluster.faults().on(request).fromClients().once().closeBeforeHandling();
-        return cluster.faults().on(ApiKey.SASL_AUTHENTICATE).once().answerWith(Errors.SASL_AUTHENTICATION_FAILED);
+        return cluster.faults()
+                .on(ApiKey.SASL_AUTHENTICATE)
+                .fromClients()
+                .node(LEADER)
+                .once()
+                .answerWith(Errors.SASL_AUTHENTICATION_FAILED);
     }
 
-    private void assertContinues(TransactionalProducer<String, String> producer, String topic) {
+    private void assertContinues(TransactionalProducer<String, String> producer) {
         Transaction<String, String> next =
                 producer.recreate().orElseThrow().beginTransaction().orElseThrow();
-        next.send(new ProducerRecord<>(topic, "after"));
+        next.send(new ProducerRecord<>(OUT, "after"));
         next.commit().orElseThrow();
-        assertThat(values(topic)).containsExactly("after");
+        assertThat(values(OUT)).containsExactly("after");
     }
 }

@@ -159,12 +159,12 @@ class TimeoutsByReplicasTest {
                 .consumerProperty("fetch.max.wait.ms", 50)
                 .on(IN, (record, outputs) -> {
                     transformed.add(record.value());
-                    outputs.send(OUT, null, record.value());
+                    outputs.send(OUT, record.key(), record.value());
                 });
         try (var _ = settings.apply(setup).start()) {
             for (String value : VALUES) {
                 kafka.produce(IN.name(), null, value);
-                kafka.awaitLagZero("group", IN.name());
+                kafka.awaitLagZero("group", java.time.Duration.ofSeconds(15), IN.name());
             }
         }
         assertThat(kafka.records(OUT.name())).extracting(TopicRecord::value).isEqualTo(VALUES);
