@@ -1,26 +1,28 @@
 package io.github.kafkatxn.contract.failure;
 
-import org.junit.jupiter.api.TestInstance.Lifecycle;
-import org.junit.jupiter.api.TestInstance;
 import static io.github.kafkatxn.contract.support.Calls.error;
-import static io.github.kafkatxn.contract.support.OnCluster.Kind.OWN;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.github.kafkatxn.cluster.ClusterSettings;
+import io.github.kafkatxn.cluster.ReferenceCluster;
+import io.github.kafkatxn.cluster.TopicRecord;
 import io.github.kafkatxn.cluster.fault.ApiKey;
+import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
-import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.Transaction;
 import io.github.kafkatxn.producer.TransactionalProducer;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
-import java.io.IOException;
 import java.time.Duration;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -28,27 +30,24 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * A call waits long only for an outage. The timeouts of this producer outlast the test, so a call returns only if the
  * refused login ends its wait.
  */
-@OnCluster(OWN)
-@TestInstance(Lifecycle.PER_METHOD)
+@Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
 @Execution(ExecutionMode.CONCURRENT)
 @SuppressWarnings("FutureReturnValueIgnored")
-class RefusedInTransactionTest extends LoginFixture {
+class RefusedInTransactionTest {
     private static final Duration FOR_EVER = Duration.ofMinutes(15);
     private static final String OUT = "out";
     private static final int LEADER = 0;
     private static final int COORDINATOR = 1;
 
-    @Override
-    int nodes() {
-        return 2;
-    }
+    @AutoClose
+    private final ReferenceCluster cluster = ReferenceCluster.start(
+            ClusterSettings.builder().nodes(2).superUser("app", "app-secret").build());
 
     @Test
-    void aRefusedLoginEndsTheWaitForRecordsAndForTheirAbort() throws IOException {
+    void aRefusedLoginEndsTheWaitForRecordsAndForTheirAbort() {
         try (var producer = patientProducer()) {
             Transaction<String, String> transaction = beginWithRecord(producer);
-            write("new");
-            refuseOldLogin();
+            FaultRule refusals = logins(LEADER).everyTime().answerWith(Errors.SASL_AUTHENTICATION_FAILED);
             cluster.faults().on(ApiKey.PRODUCE).fromClients().once().closeBeforeHandling();
             transaction.send(new ProducerRecord<>(OUT, "second"));
 
@@ -57,6 +56,7 @@ class RefusedInTransactionTest extends LoginFixture {
             assertThat(failure.action()).isEqualTo(Action.ABORT_AND_REPLAY);
             assertThat(failure.message()).contains("a broker refuses the login");
             assertThat(transaction.abort().action()).contains(Action.RECREATE);
+            refusals.remove();
             assertContinues(producer);
         }
     }
@@ -98,7 +98,7 @@ class RefusedInTransactionTest extends LoginFixture {
             transaction.commit().orElseThrow();
 
             assertThat(refusal.hits()).isOne();
-            assertThat(values(OUT)).containsExactly("first", "second");
+            assertThat(cluster.records(OUT)).extracting(TopicRecord::value).containsExactly("first", "second");
         }
     }
 
@@ -113,12 +113,16 @@ class RefusedInTransactionTest extends LoginFixture {
             transaction.commit().orElseThrow();
 
             assertThat(refusal.hits()).isOne();
-            assertThat(values(OUT)).containsExactly("first", "second");
+            assertThat(cluster.records(OUT)).extracting(TopicRecord::value).containsExactly("first", "second");
         }
     }
 
     private TransactionalProducer<String, String> patientProducer() {
-        ProducerSettings settings = producerSettings().toBuilder()
+        ProducerSettings settings = ProducerSettings.builder()
+                .transactionalId("id")
+                .property("security.protocol", "SASL_PLAINTEXT")
+                .property("sasl.mechanism", "PLAIN")
+                .property("sasl.jaas.config", LoginFixture.login("app"))
                 .transactionTimeout(FOR_EVER)
                 .callTimeout(FOR_EVER)
                 .property("delivery.timeout.ms", (int) FOR_EVER.toMillis())
@@ -136,29 +140,19 @@ class RefusedInTransactionTest extends LoginFixture {
     private static Transaction<String, String> beginWithRecord(TransactionalProducer<String, String> producer) {
         Transaction<String, String> transaction =
                 producer.init().orElseThrow().beginTransaction().orElseThrow();
-        assertThat(transaction.send(new ProducerRecord<>(OUT, "first"))).succeedsWithin(TIMEOUT);
+        assertThat(transaction.send(new ProducerRecord<>(OUT, "first"))).succeedsWithin(FOR_EVER);
         return transaction;
     }
 
     /** KafkaProducer finds its coordinator through the other node, and drops the request at the refusal. */
     private void refuseAtCoordinator() {
         cluster.faults().on(ApiKey.END_TXN).once().closeBeforeHandling();
-        cluster.faults()
-                .on(ApiKey.SASL_AUTHENTICATE)
-                .fromClients()
-                .node(COORDINATOR)
-                .once()
-                .answerWith(Errors.SASL_AUTHENTICATION_FAILED);
+        logins(COORDINATOR).once().answerWith(Errors.SASL_AUTHENTICATION_FAILED);
     }
 
     private FaultRule refuseOneLoginAtNext(ApiKey request) {
         cluster.faults().on(request).fromClients().once().closeBeforeHandling();
-        return cluster.faults()
-                .on(ApiKey.SASL_AUTHENTICATE)
-                .fromClients()
-                .node(LEADER)
-                .once()
-                .answerWith(Errors.SASL_AUTHENTICATION_FAILED);
+        return logins(LEADER).once().answerWith(Errors.SASL_AUTHENTICATION_FAILED);
     }
 
     private void assertContinues(TransactionalProducer<String, String> producer) {
@@ -166,6 +160,10 @@ class RefusedInTransactionTest extends LoginFixture {
                 producer.recreate().orElseThrow().beginTransaction().orElseThrow();
         next.send(new ProducerRecord<>(OUT, "after"));
         next.commit().orElseThrow();
-        assertThat(values(OUT)).containsExactly("after");
+        assertThat(cluster.records(OUT)).extracting(TopicRecord::value).containsExactly("after");
+    }
+
+    private Fault logins(int node) {
+        return cluster.faults().on(ApiKey.SASL_AUTHENTICATE).fromClients().node(node);
     }
 }
