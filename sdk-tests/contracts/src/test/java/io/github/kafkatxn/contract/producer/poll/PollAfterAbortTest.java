@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -60,6 +61,35 @@ class PollAfterAbortTest extends PollFixture {
         abortWithOffsets(1);
 
         assertThat(offsets().get(MORE_ORDERS).offset()).isZero();
+    }
+
+    /**
+     * A former coordinator reports an offset below the last commit of the producer, although the code has skipped more.
+     */
+    @Test
+    void anOldAnswerDoesNotMoveTheGroupBack() {
+        payer.withTwoInputs().start("classic");
+        payQuietOrder();
+        payer.orderAndPay("a");
+        awaitMarkers(payer.admin);
+        kafka.produce(MORE_ORDERS.topic(), "key", "skipped");
+        payer.consumer.seek(MORE_ORDERS, 2);
+        payer.consumer.commitSync(Map.of(MORE_ORDERS, new OffsetAndMetadata(2)));
+        FaultRule old = kafka.faults()
+                .on(ApiKey.OFFSET_FETCH)
+                .everyTime()
+                .changeAnswer(
+                        OffsetFetchResponseData.class,
+                        answer -> answer.groups().getFirst().topics().stream()
+                                .flatMap(topic -> topic.partitions().stream())
+                                .filter(partition -> partition.committedOffset() == 2)
+                                .forEach(partition -> partition.setCommittedOffset(0)));
+
+        abortWithOffsets(1);
+
+        assertThat(old.hits()).isPositive();
+        old.remove();
+        assertThat(offsets().get(MORE_ORDERS).offset()).isEqualTo(2);
     }
 
     /** The consumer is paused, so it still stands at the offset of the deleted topic. */
