@@ -72,6 +72,7 @@ class PollAfterAbortTest extends PollFixture {
         payQuietOrder();
         payer.orderAndPay("a");
         awaitMarkers(payer.admin);
+        payer.consumer.pause(Set.of(MORE_ORDERS));
         kafka.produce(MORE_ORDERS.topic(), "key", "skipped");
         payer.consumer.seek(MORE_ORDERS, 2);
         payer.consumer.commitSync(Map.of(MORE_ORDERS, new OffsetAndMetadata(2)));
