@@ -1,5 +1,6 @@
 package io.github.kafkatxn.jdbc;
 
+import static io.github.kafkatxn.contract.support.ClusterProbe.helperConfig;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -58,7 +59,7 @@ final class Shop implements AutoCloseable {
 
     Shop(String servers, String url) throws Exception {
         this.servers = servers;
-        admin = Admin.create(Map.of("bootstrap.servers", servers));
+        admin = Admin.create(helperConfig(Map.of("bootstrap.servers", servers)));
         pool.setJdbcUrl(url);
         pool.setMinimumIdle(0);
         database.createTables();
@@ -159,7 +160,7 @@ final class Shop implements AutoCloseable {
     @SuppressWarnings("FutureReturnValueIgnored") // The commit returns the failure.
     void write(Topic<String, String> topic, int partition, List<String> values) {
         var settings = ProducerSettings.builder()
-                .bootstrapServers(servers)
+                .properties(helperConfig(Map.of("bootstrap.servers", servers)))
                 .transactionalId(name + "-orders")
                 .build();
         try (var producer = TransactionalProducer.create(settings, StringSerializer::new, StringSerializer::new)) {
@@ -171,7 +172,7 @@ final class Shop implements AutoCloseable {
 
     /** {@return the committed records up to the one with this value, and all others that are visible by then} */
     List<ConsumerRecord<String, String>> recordsUntil(Topic<String, String> topic, String last) {
-        Map<String, Object> properties = Map.of(
+        Map<String, Object> properties = helperConfig(Map.of(
                 "bootstrap.servers",
                 servers,
                 "isolation.level",
@@ -179,7 +180,7 @@ final class Shop implements AutoCloseable {
                 "auto.offset.reset",
                 "earliest",
                 "fetch.max.wait.ms",
-                20);
+                20));
         try (var consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer())) {
             TopicPartition partition = new TopicPartition(topic.name(), 0);
             consumer.assign(Set.of(partition));

@@ -2,6 +2,7 @@ package io.github.kafkatxn.contract.loop;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
+import static io.github.kafkatxn.contract.support.ClusterProbe.helperConfig;
 import static io.github.kafkatxn.contract.support.ReferenceClusterTarget.threeNodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -67,7 +68,7 @@ abstract class LoopFixture {
         cluster = closeAfterTest(ReferenceCluster.start(settings.nodeProperty("auto.create.topics.enable", false)
                 .nodeProperty("transaction.abort.timed.out.transaction.cleanup.interval.ms", 100)
                 .build()));
-        admin = closeAfterTest(Admin.create(Map.of("bootstrap.servers", cluster.bootstrapServers())));
+        admin = closeAfterTest(Admin.create(helperConfig(Map.of("bootstrap.servers", cluster.bootstrapServers()))));
         cluster.createTopics(topics.length == 0 ? new String[] {"in:1", "out:1"} : topics);
     }
 

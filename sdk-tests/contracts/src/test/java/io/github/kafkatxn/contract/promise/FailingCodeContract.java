@@ -30,9 +30,11 @@ abstract class FailingCodeContract extends PromiseFixture {
         Topics topics = topics(3);
         feedAll(topics, 100);
         CountDownLatch waiting = new CountDownLatch(1);
+        // A processor also commits and leaves its group in this time. The others only wait for the interrupt.
+        Duration shutdown = Duration.ofMillis(kind == ApplicationKind.PROCESSOR ? 2_000 : 100);
         Application interrupted = start(withDefaults(kind, topics)
                 .instance("a")
-                .shutdownTimeout(Duration.ofSeconds(2))
+                .shutdownTimeout(shutdown)
                 .on(topics.input(), (record, outputs) -> {
                     try {
                         topics.copyHeldAt("1:0020", waiting, new CountDownLatch(1))

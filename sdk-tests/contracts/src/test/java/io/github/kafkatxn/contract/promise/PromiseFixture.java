@@ -1,6 +1,7 @@
 package io.github.kafkatxn.contract.promise;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.ClusterProbe.helperConfig;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.contract.support.ProcessorEvents;
@@ -8,7 +9,6 @@ import io.github.kafkatxn.contract.support.ProcessorFixture;
 import io.github.kafkatxn.contract.support.ReferenceClusterTarget;
 import io.github.kafkatxn.processor.StopReason;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -166,7 +166,7 @@ abstract class PromiseFixture extends ProcessorFixture {
 
     /** {@return the producer of a peer that has sent this offset for some partitions, and has not committed} */
     KafkaProducer<String, String> openOffsets(Topics topics, long offset, Integer... partitions) {
-        Map<String, Object> config = new HashMap<>(target().adminConfig());
+        Map<String, Object> config = helperConfig(target().adminConfig());
         config.put("group.id", topics.group());
         var producer = beginTransaction(unique("peer"));
         try (var outsider = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
@@ -179,7 +179,7 @@ abstract class PromiseFixture extends ProcessorFixture {
     }
 
     private KafkaProducer<String, String> beginTransaction(String id) {
-        Map<String, Object> config = new HashMap<>(target().adminConfig());
+        Map<String, Object> config = helperConfig(target().adminConfig());
         config.put("transactional.id", id);
         config.put("transaction.timeout.ms", 900_000);
         var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());

@@ -8,5 +8,6 @@ import org.junit.jupiter.api.Tag;
 
 /** The promises of processors and loops on a reference cluster of one node, where they use longer timeouts. */
 @Tag("exhaustive")
+@Tag("one-replica")
 @OnCluster(value = REFERENCE, nodes = 1)
 class PromisesWithOneReplicaTest extends PromiseContracts {}

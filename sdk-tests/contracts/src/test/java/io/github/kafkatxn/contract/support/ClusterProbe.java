@@ -52,12 +52,21 @@ public final class ClusterProbe implements AutoCloseable {
     private final short replicas;
 
     public ClusterProbe(KafkaTarget target) {
-        this.config = new HashMap<>(target.adminConfig());
-        config.put("retry.backoff.ms", 20);
-        config.put("metric.reporters", List.of());
-        config.put("enable.metrics.push", false);
+        this.config = helperConfig(target.adminConfig());
         this.admin = Admin.create(config);
         this.replicas = target.replicas();
+    }
+
+    /**
+     * {@return the configuration for a client that only prepares or checks a test, as a new map} It repeats a request
+     * sooner than by default, and spends no CPU time on JMX and telemetry.
+     */
+    public static Map<String, Object> helperConfig(Map<String, Object> connection) {
+        Map<String, Object> config = new HashMap<>(connection);
+        config.put("retry.backoff.ms", 20);
+        config.put("metric.reporters", "");
+        config.put("enable.metrics.push", false);
+        return config;
     }
 
     public Admin admin() {

@@ -1,6 +1,7 @@
 package io.github.kafkatxn.contract.support;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.ClusterProbe.helperConfig;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.ExactlyOnceProcessor;
@@ -10,7 +11,6 @@ import io.github.kafkatxn.processor.StopReason;
 import io.github.kafkatxn.processor.Topic;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -248,7 +248,7 @@ public abstract class ProcessorFixture extends TopicsFixture {
 
     /** Fences the producer with this transactional id. */
     protected void fence(String transactionalId) {
-        Map<String, Object> config = new HashMap<>(target().adminConfig());
+        Map<String, Object> config = helperConfig(target().adminConfig());
         config.put("transactional.id", transactionalId);
         try (var other = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
             other.initTransactions();

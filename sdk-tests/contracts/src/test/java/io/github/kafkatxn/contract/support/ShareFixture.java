@@ -1,6 +1,7 @@
 package io.github.kafkatxn.contract.support;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.ClusterProbe.helperConfig;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.processor.ProcessorBuilder;
@@ -8,7 +9,6 @@ import io.github.kafkatxn.processor.RecordTransform;
 import io.github.kafkatxn.processor.ShareProcessor;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
@@ -169,7 +169,7 @@ public abstract class ShareFixture extends ProcessorFixture {
 
     /** Receives records with a plain share consumer and releases them, until it has received this many. */
     protected void consume(Topics topics, Consumer<ConsumerRecord<String, String>> action, int count) {
-        Map<String, Object> properties = new HashMap<>(target().adminConfig());
+        Map<String, Object> properties = helperConfig(target().adminConfig());
         properties.put("group.id", topics.group());
         properties.put("share.acknowledgement.mode", "explicit");
         AtomicInteger received = new AtomicInteger();

@@ -1,10 +1,10 @@
 package io.github.kafkatxn.contract.support;
 
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
+import static io.github.kafkatxn.contract.support.ClusterProbe.helperConfig;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -89,7 +89,7 @@ public record TestLedger(KafkaTarget target, ClusterProbe probe, TopicsFixture.T
     /** {@return a producer whose open transaction has only this record in partition 0 of the ledger} */
     @SuppressWarnings("FutureReturnValueIgnored") // The end of the transaction reports a failure.
     public KafkaProducer<byte[], byte[]> begin(byte[] value) {
-        Map<String, Object> config = new HashMap<>(target.adminConfig());
+        Map<String, Object> config = helperConfig(target.adminConfig());
         config.put("transactional.id", "rival-" + Uuid.randomUuid());
         config.put("transaction.timeout.ms", 300_000);
         var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());

@@ -2,6 +2,7 @@ package io.github.kafkatxn.contract.support;
 
 import static io.github.kafkatxn.contract.support.Calls.failure;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.ClusterProbe.helperConfig;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -10,7 +11,6 @@ import io.github.kafkatxn.processor.RecordTransform;
 import io.github.kafkatxn.processor.Topic;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -183,11 +183,10 @@ public abstract class TopicsFixture extends KafkaFixture {
 
     /** Appends records to the input, in as few batches as possible. */
     public void append(Topics topics, List<ProducerRecord<String, String>> records) {
-        Map<String, Object> config = new HashMap<>(target().adminConfig());
+        Map<String, Object> config = helperConfig(target().adminConfig());
         // A new leader can reject the first batch and accept the second. It then never accepts the first one.
         config.put("max.in.flight.requests.per.connection", 1);
         config.put("linger.ms", 10_000);
-        config.put("metric.reporters", List.of());
         try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
             List<Future<RecordMetadata>> sent =
                     records.stream().map(producer::send).toList();
@@ -212,7 +211,7 @@ public abstract class TopicsFixture extends KafkaFixture {
     /** Appends records to a partition of the input in a transaction, and commits or aborts it. */
     @SuppressWarnings("FutureReturnValueIgnored") // commitTransaction() throws if a record was not sent
     protected void appendInTransaction(Topics topics, int partition, List<String> values, boolean commit) {
-        Map<String, Object> config = new HashMap<>(target().adminConfig());
+        Map<String, Object> config = helperConfig(target().adminConfig());
         config.put("transactional.id", unique("feeder"));
         try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
             producer.initTransactions();

@@ -2,6 +2,7 @@ package io.github.kafkatxn.contract.producer.poll;
 
 import static io.github.kafkatxn.contract.support.Calls.retry;
 import static io.github.kafkatxn.contract.support.ClusterProbe.eventually;
+import static io.github.kafkatxn.contract.support.ClusterProbe.helperConfig;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
@@ -65,7 +66,7 @@ final class Payer implements AutoCloseable {
 
     Payer(ReferenceCluster kafka, String id) {
         this.kafka = kafka;
-        admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()));
+        admin = Admin.create(helperConfig(Map.of("bootstrap.servers", kafka.bootstrapServers())));
         settings = ProducerSettings.builder()
                 .bootstrapServers(kafka.bootstrapServers())
                 .transactionalId(id);
