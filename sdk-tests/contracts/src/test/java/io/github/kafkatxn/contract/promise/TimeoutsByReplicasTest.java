@@ -166,7 +166,7 @@ class TimeoutsByReplicasTest {
                 });
         try (var _ = settings.apply(setup).start()) {
             for (String value : VALUES) {
-                kafka.produce(IN.name(), null, value);
+                kafka.produce(IN.name(), "key", value);
                 kafka.awaitLagZero("group", IN.name());
             }
         }
