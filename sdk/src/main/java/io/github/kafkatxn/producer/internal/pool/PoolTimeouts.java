@@ -6,12 +6,14 @@ import java.util.List;
 import org.apache.kafka.common.PartitionInfo;
 
 /**
- * Decides whether the producers of a pool need long transactions, because of too few {@link Replicas}. The call timeout
- * stays short, so the deadline of a caller, or other waiting batches, still end an attempt. Thread-safe.
+ * Decides whether the producers of a pool need long transactions, because of too few {@link Replicas}, or of a batch
+ * that does not fit into a short one. The call timeout stays short, so the deadline of a caller, or other waiting
+ * batches, still end an attempt. Thread-safe.
  */
 public final class PoolTimeouts {
     private final Replicas replicas = new Replicas();
     private volatile boolean mayOutlastOutage;
+    private volatile boolean hasLongBatches;
 
     /** @param mayOutlastOutage false if the application has set {@code transaction.timeout.ms} */
     public PoolTimeouts(boolean mayOutlastOutage) {
@@ -19,7 +21,15 @@ public final class PoolTimeouts {
     }
 
     boolean outlastOutage() {
-        return mayOutlastOutage && replicas.hasSeenOne();
+        return mayOutlastOutage && (hasLongBatches || replicas.hasSeenOne());
+    }
+
+    /**
+     * The parts of a batch have arrived one by one, but the transaction has timed out. Each further attempt would too.
+     * An outage does not cause this, because it ends the wait for one part earlier.
+     */
+    void batchOutlastedTransaction() {
+        hasLongBatches = true;
     }
 
     /** The producer has just written to the topics of the batch, so it knows them without a request. */

@@ -69,11 +69,22 @@ class PoolShapesTest {
         assertThat(kafka.requests().on(ApiKey.PRODUCE).count()).isLessThan(30);
     }
 
-    /** The last record would wait for longer than the delivery timeout, if the call did not go out in parts. */
+    /**
+     * The last record would wait for longer than the delivery timeout, if the call did not go out in parts. The whole
+     * call takes longer than the short transaction of a pool with three replicas.
+     */
     @Test
     @Tag("exhaustive")
+    @WithKafka(nodes = 3, properties = "default.replication.factor=3")
     void tenMegabytesReachOnePartitionAlthoughEachWriteTakes20Milliseconds() {
-        aCallToSlowBrokersCommits(1, 10_000, 1_000, Trait.KEYED, 20, false);
+        try (var pool = start(1, Trait.KEYED)) {
+            kafka.faults().on(ApiKey.PRODUCE).everyTime().delayAnswer(Duration.ofMillis(20));
+
+            assertCommits(pool, 10_000, 1_000, Trait.KEYED);
+        }
+        assertThat(kafka.requests().on(ApiKey.INIT_PRODUCER_ID).count())
+                .as("producers with a longer transaction")
+                .isPositive();
     }
 
     @ParameterizedTest
@@ -90,6 +101,7 @@ class PoolShapesTest {
                     12,     120, 100000, KEYED,                        3000, true
                      1,    1000,   1000, KEYED,                          20, false
                      1,    5000,   1000, KEYED,                          20, false
+                     1,   10000,   1000, KEYED,                          20, false
                      1,   15000,   1000, KEYED,                          10, false
             """)
     void aCallToSlowBrokersCommits(int partitions, int records, int bytes, Trait trait, int millis, boolean once) {
@@ -166,6 +178,13 @@ class PoolShapesTest {
     }
 
     private void assertCommitsInOneAttempt(TransactionPool<String, String> pool, int records, int bytes, Trait trait) {
+        assertCommits(pool, records, bytes, trait);
+        assertThat(kafka.requests().on(ApiKey.INIT_PRODUCER_ID).count())
+                .as("new producers")
+                .isZero();
+    }
+
+    private void assertCommits(TransactionPool<String, String> pool, int records, int bytes, Trait trait) {
         BatchResult result = pool.run(LONG, batch -> {
             for (int i = 0; i < records; i++) {
                 String key = i == 0 && trait == Trait.ONE_WITHOUT_KEY ? null : "key" + i;
@@ -174,9 +193,6 @@ class PoolShapesTest {
         });
 
         assertThat(result).isInstanceOf(Committed.class);
-        assertThat(kafka.requests().on(ApiKey.INIT_PRODUCER_ID).count())
-                .as("new producers")
-                .isZero();
         List<TopicRecord> written = kafka.records("out");
         assertThat(written.stream().map(PoolShapesTest::number))
                 .hasSize(records)
