@@ -76,6 +76,7 @@ public record ImportFolder(ImportFile importer, Path folder, Path claimed, Path 
         } else if (Files.isSymbolicLink(file) && !Files.readSymbolicLink(file).isAbsolute()) {
             problems.add("A move would break the relative link " + file + ". Make it absolute");
         } else {
+            Files.writeString(in(sizes, file), ""); // The note stays empty until the file is imported.
             Files.move(file, in(claimed, file), ATOMIC_MOVE);
         }
     }
@@ -93,8 +94,11 @@ public record ImportFolder(ImportFile importer, Path folder, Path claimed, Path 
         for (Path file : list(claimed)) {
             if (Files.exists(in(done, file))) {
                 problems.add(secondDelivery(file));
-            } else if (!isQuiet(file) && !endsWithLineEnd(file)) {
-                System.out.println(name(file) + " has just changed and has no last line end, so a later run takes it");
+            } else if (!Files.exists(in(sizes, file))) {
+                problems.add("This program has not claimed " + file + ". If it is a backup of a corrected file, remove"
+                        + " it. If none of its lines is imported, move it to " + folder);
+            } else if (!seemsComplete(file) && !endsWithLineEnd(file)) {
+                System.out.println(name(file) + " has no last line end and may be incomplete, so a later run takes it");
             } else if (!finish(file)) {
                 return; // The checkpoint has room for only one file.
             }
@@ -104,9 +108,9 @@ public record ImportFolder(ImportFile importer, Path folder, Path claimed, Path 
     /** Returns whether the file is done. A crash can happen between any two of these steps. */
     private boolean finish(Path file) throws IOException {
         System.out.println("Importing " + folder.relativize(file));
-        OptionalLong size = importer.importRest(file, () -> isQuiet(file), " " + name(file));
+        OptionalLong size = importer.importRest(file, () -> seemsComplete(file), " " + name(file));
         if (size.isEmpty() || size.getAsLong() != Files.size(file)) {
-            System.out.println(name(file) + " is still being written, so a later run continues it");
+            System.out.println(name(file) + " may be incomplete, so a later run continues it");
             return false;
         }
         Files.writeString(in(sizes, file), Long.toString(size.getAsLong()), CREATE, TRUNCATE_EXISTING, SYNC);
@@ -127,17 +131,33 @@ public record ImportFolder(ImportFile importer, Path folder, Path claimed, Path 
     private void checkSizes(List<String> problems) throws IOException {
         for (Path note : list(sizes)) {
             Path file = in(done, note);
+            String size = Files.readString(note);
             if (!Files.exists(file)) {
-                Files.delete(note);
-            } else if (Files.size(file) > Long.parseLong(Files.readString(note))) {
-                problems.add(file + " has grown, and only its first " + Files.readString(note)
-                        + " bytes are imported. Deliver the rest under a new name, and then remove this file");
+                if (!Files.exists(in(claimed, note))) {
+                    Files.delete(note);
+                }
+            } else if (!size.isEmpty() && Files.size(file) > Long.parseLong(size)) {
+                problems.add(file + " has grown, and only its first " + size + " bytes are imported. Wait until its"
+                        + " writer has finished, deliver the rest under a new name, and then remove this file");
             }
         }
     }
 
     private static String secondDelivery(Path file) {
-        return "A file " + name(file) + " is already imported or claimed. Remove or rename the new one, " + file;
+        return "A file " + name(file) + " is already imported or claimed. Remove the new one, " + file
+                + ", if it is the same, or rename it if it has only new lines. If it repeats a broken copy, move it"
+                + " over that copy in claimed; if that copy is in done, deliver only the rest, under a new name";
+    }
+
+    private boolean seemsComplete(Path file) throws IOException {
+        return isQuiet(file) && !isRepeated(file);
+    }
+
+    /** A broken copy is quiet too. If its sender repeats it, one of the two files is the beginning of the other. */
+    private boolean isRepeated(Path file) throws IOException {
+        Path second = in(folder, file);
+        return Files.isRegularFile(second)
+                && Math.min(Files.size(file), Files.size(second)) <= Files.mismatch(file, second);
     }
 
     private static boolean isQuiet(Path file) throws IOException {

@@ -6,6 +6,7 @@ import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.TopicRecord;
@@ -158,6 +159,53 @@ class ImportFolderTest {
         assertThat(inbox.resolve("a.txt")).hasContent("second");
     }
 
+    /** The sender repeats an upload that broke off within a line. The repetition can still be under way. */
+    @ParameterizedTest
+    @ValueSource(ints = {3, 21})
+    void aBrokenCopyWaitsWhileItsRepetitionIsInTheFolder(int arrived) throws IOException {
+        byte[] whole = "pay 1\npay 2500\npay 3\n".getBytes(UTF_8);
+        Files.writeString(inbox.resolve("a.txt"), "pay 1\npay 25");
+        run();
+        age(inbox.resolve("claimed/a.txt"));
+        deliver("b.txt", "b\n");
+        try (var copy = Files.newOutputStream(inbox.resolve("a.txt"))) {
+            copy.write(whole, 0, arrived);
+            Throwable refusal = catchThrowable(this::run);
+            assertThat(values()).containsExactly("b");
+            assertThat(refusal).hasMessageContaining("move it over that copy in claimed");
+            copy.write(whole, arrived, whole.length - arrived);
+        }
+
+        Files.move(inbox.resolve("a.txt"), inbox.resolve("claimed/a.txt"), ATOMIC_MOVE);
+        run();
+
+        assertThat(values()).containsExactly("b", "pay 1", "pay 2500", "pay 3");
+    }
+
+    @Test
+    void theBackupOfACorrectedFileIsNotImported() throws IOException {
+        Files.writeString(Files.write(inbox.resolve("a.txt"), lines(1_000)), "\0\n", APPEND);
+        assertThatThrownBy(this::run).hasMessageContaining("Line 1001 a.txt");
+        Files.move(inbox.resolve("claimed/a.txt"), inbox.resolve("claimed/a.txt~"));
+        Files.write(inbox.resolve("claimed/a.txt"), lines(1_001));
+
+        assertThatThrownBy(this::run).hasMessageContainingAll("has not claimed", "a.txt~");
+
+        assertThat(values()).isEqualTo(lines(1_001));
+    }
+
+    @Test
+    void anOperatorCanGiveUpARefusedFileByAMoveToTheFinishedOnes() throws IOException {
+        deliver("a.txt", "\0\n");
+        deliver("b.txt", "b\n");
+        assertThatThrownBy(this::run).hasMessageContaining("Line 1 a.txt");
+        Files.move(inbox.resolve("claimed/a.txt"), inbox.resolve("done/a.txt"));
+
+        run();
+
+        assertThat(values()).containsExactly("b");
+    }
+
     /** A restore of the folder can bring a claimed file back. */
     @Test
     void aClaimedFileThatIsAlsoDoneIsRefused() throws IOException {
@@ -213,7 +261,9 @@ class ImportFolderTest {
             copy.write("pay 2\r\n".getBytes(UTF_8));
         }
 
-        assertThatThrownBy(this::run).hasMessageContaining("a.txt has grown, and only its first 7 bytes are imported");
+        assertThatThrownBy(this::run)
+                .hasMessageContaining("a.txt has grown, and only its first 7 bytes are imported")
+                .hasMessageContaining("Wait until its writer has finished");
         deliver("rest.txt", Files.readString(inbox.resolve("done/a.txt")).substring(7));
         Files.delete(inbox.resolve("done/a.txt"));
         run();
