@@ -4,6 +4,7 @@ import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 /** What one call of a loop has done so far. */
@@ -29,11 +30,17 @@ final class TransactionProgress {
 
     boolean isInWork;
 
-    /** The position of the record whose attempt has aborted the transaction; empty if the loop does not know one. */
-    String failedRecord = "";
+    /** The position of the record that has taken longest; empty if the code receives lists. */
+    String slowestRecord = "";
 
-    /** The duration of that attempt. */
-    Duration failedAttempt = Duration.ZERO;
+    long slowestNanos;
+
+    void took(ConsumerRecord<?, ?> record, long nanos) {
+        if (nanos > slowestNanos) {
+            slowestNanos = nanos;
+            slowestRecord = LoopErrors.position(record);
+        }
+    }
 
     Duration duration() {
         return Duration.ofNanos(System.nanoTime() - budget.startNanos());

@@ -21,6 +21,7 @@ import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.result.Action;
 import io.github.kafkatxn.result.TxnError;
 import io.github.kafkatxn.tracing.RecordHook;
+import java.net.ConnectException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -42,6 +43,8 @@ import org.junit.jupiter.api.Test;
  */
 class LoopAttemptsTest extends LoopFixture {
     private static final Topic<String, String> OUT = strings("out");
+    private static final Map<String, Object> SHORT_POLL_INTERVAL =
+            Map.of("max.poll.interval.ms", 1000, "heartbeat.interval.ms", 100);
 
     private interface Code {
         void run(String value) throws Exception;
@@ -208,8 +211,59 @@ class LoopAttemptsTest extends LoopFixture {
         assertThat(letters()).containsExactly("slow");
     }
 
+    @Test
+    @Tag("exhaustive")
+    void aSlowSuccessBehindOtherRecordsStopsALoopWithoutAListenerAfterThreeAttempts() {
+        startWith(List.of(List.of("a", "b", "c", "slow")));
+        code = value -> {
+            if (value.equals("slow")) {
+                outlastMembership();
+            }
+        };
+
+        run(open(withoutListener()), () -> hasStopped() || callsOf("slow") > 3);
+
+        assertThat(callsOf("slow")).isEqualTo(3);
+        assertThat(errors.getLast().message()).contains("offset 3 of in-0 has exceeded max.poll.interval.ms");
+    }
+
+    /** The transactions grow from one record after each rebalance, so five records precede three slow calls. */
+    @Test
+    @Tag("exhaustive")
+    void anOutageThatIsSlowerThanThePollIntervalDoesNotStopTheLoop() {
+        startWith(List.of(List.of("a", "b", "c", "d", "e", "slow")));
+        code = value -> {
+            if (value.equals("slow") && callsOf("slow") <= 3) {
+                outlastMembership();
+                throw new ConnectException("timed out");
+            }
+        };
+
+        run(open(withoutListener()), () -> hasStopped() || outputs().size() >= 6);
+
+        assertThat(outputs()).containsExactly("a", "b", "c", "d", "e", "slow");
+    }
+
     private RecordLoopBuilder withShortPollInterval() {
-        return numbering().consumerProperties(Map.of("max.poll.interval.ms", 1000, "heartbeat.interval.ms", 100));
+        return numbering().consumerProperties(SHORT_POLL_INTERVAL);
+    }
+
+    private RecordLoopBuilder withoutListener() {
+        return RecordLoop.builder(settings("t").build())
+                .consumerProperties(SHORT_POLL_INTERVAL)
+                .on(strings("in"), (record, outputs) -> {
+                    calls.add(record.value());
+                    code.run(record.value());
+                    outputs.send(OUT, record.key(), record.value());
+                });
+    }
+
+    private void outlastMembership() {
+        eventually("the end of the membership")
+                .until(() -> get(admin.describeConsumerGroups(List.of("g")).all())
+                        .get("g")
+                        .members()
+                        .isEmpty());
     }
 
     private void rejectIf(boolean rejects, boolean outlastsMembership) {
@@ -217,11 +271,7 @@ class LoopAttemptsTest extends LoopFixture {
             return;
         }
         if (outlastsMembership) {
-            eventually("the end of the membership")
-                    .until(() -> get(admin.describeConsumerGroups(List.of("g")).all())
-                            .get("g")
-                            .members()
-                            .isEmpty());
+            outlastMembership();
         }
         throw new RejectedRecordException("invalid");
     }
