@@ -49,18 +49,34 @@ final class Api {
      * Compares this API with {@code released/NAME.txt}, which is from the last release. If nothing breaks, writes the
      * part that the next version must keep to {@code target/released/NAME.txt}.
      */
-    void assertKeepsReleased(String name, Api promised) throws IOException {
+    void assertKeepsReleased(String name, Api shown) throws IOException {
         Path released = Path.of("released", name + ".txt");
         Path next = Path.of("target").resolve(released);
         Files.deleteIfExists(next);
-        List<String> breaks = breaksOf(read(released));
+        Api promised = read(released);
+        List<String> breaks = breaksOf(promised);
         if (!breaks.isEmpty()) {
             throw new AssertionError("This version breaks programs that rely on " + released
                     + ". If users gain by that, delete these lines there, and write the step into CHANGELOG.md.\n"
                     + String.join("\n", breaks));
         }
         Files.createDirectories(next.getParent());
-        promised.write(next);
+        nextPromise(promised, shown).write(next);
+    }
+
+    /**
+     * {@return the shown part of this API, and each released name that it still has} A program that follows an older
+     * manual uses names that today's pages leave to the Javadoc.
+     */
+    Api nextPromise(Api released, Api shown) {
+        Api next = new Api();
+        for (Api part : List.of(released, shown)) {
+            part.subjects.forEach((subject, facts) -> {
+                Set<String> present = subjects.getOrDefault(subject, Set.of());
+                next.add(subject, facts.stream().filter(present::contains).toArray(String[]::new));
+            });
+        }
+        return next;
     }
 
     List<String> breaksOf(Api released) {

@@ -25,8 +25,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The published jars keep the signatures that the manual of the last release shows, and name no internal type. The
- * local server and the command-line tool keep their flags.
+ * The published jars keep the signatures that the manual of any release has shown, and name no internal type. The local
+ * server and the command-line tool keep their flags.
  */
 class ReleasedJarsTest {
     private static final Path CLUSTER_JAR = Path.of("../standalone-cluster/target/kafka-txn-cluster.jar");
