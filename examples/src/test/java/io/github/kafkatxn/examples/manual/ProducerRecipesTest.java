@@ -128,7 +128,7 @@ class ProducerRecipesTest {
             consumer.assign(List.of(new TopicPartition("orders", 0)));
             try (var transaction = withPayment(producer)) {
                 assertThat(transaction.poll(consumer, Duration.ofMinutes(1))).hasSize(1);
-                transaction.fail(reason); // commit() now returns ABORT_AND_REPLAY, so the usual recovery runs.
+                transaction.fail(reason); // commit() now fails, so the usual recovery runs.
                 transaction.commit().orElseThrow();
             } catch (TxnException e) {
                 recoverOrEnd(e);
