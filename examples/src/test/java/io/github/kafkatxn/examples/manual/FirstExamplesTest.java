@@ -49,7 +49,7 @@ class FirstExamplesTest {
     }
 
     @Test
-    void theProducerOfTheReadmeWritesADebitAndACredit() throws Exception {
+    void theFirstProducerWritesADebitAndACredit() throws Exception {
         assertThat(start(OneTransfer.class).waitFor()).isZero();
 
         assertThat(Files.readAllLines(folder.resolve("output"))).contains("committed");
@@ -58,7 +58,7 @@ class FirstExamplesTest {
     }
 
     @Test
-    void theProducerOfTheReadmeExitsWithAFailureIfTheCommitFails() throws Exception {
+    void theFirstProducerExitsWithAFailureIfTheCommitFails() throws Exception {
         kafka.faults().on(ApiKey.PRODUCE).topic("credits").answerWith(Errors.TOPIC_AUTHORIZATION_FAILED);
 
         assertThat(start(OneTransfer.class).waitFor()).isOne();

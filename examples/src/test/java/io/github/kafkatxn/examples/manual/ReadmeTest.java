@@ -110,7 +110,6 @@ class ReadmeTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "README.md",
                 "sdk/docs/getting-started.md",
                 "sdk/docs/producer.md",
                 "sdk/docs/processors.md",
@@ -124,9 +123,14 @@ class ReadmeTest {
         assertCompilesAlone(all(JAVA_BLOCK, ROOT.resolve(page)).get(0), project);
     }
 
-    @Test
-    void theProcessorOfTheReadmeIsAWholeFileToo(@TempDir Path project) throws IOException {
-        assertCompilesAlone(all(JAVA_BLOCK, ROOT.resolve("README.md")).get(1), project);
+    /** The pages quote the important lines of these programs, and tell the reader to copy the file. */
+    @ParameterizedTest
+    @ValueSource(strings = {"PaymentService"})
+    void theLinkedProgramNeedsNoOtherFile(String name, @TempDir Path project) throws IOException {
+        Path file = find(ROOT.resolve("examples/src"), Pattern.compile(name + "\\.java"))
+                .getFirst();
+
+        assertCompilesAlone(Files.readString(file).replaceFirst("(?m)^package .*", ""), project);
     }
 
     private static void assertCompilesAlone(String block, Path project) throws IOException {
