@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 /** The SDK overwrites final fields of Kafka's clients. It must also work in a JVM that refuses this. */
 @Tag("exhaustive")
 class FinalFieldsTest {
-    private static final Path REFERENCE = Path.of("../../sdk/docs/reference/kafka-internals.md");
+    private static final Path REFERENCE = Path.of("../../sdk/docs/trust.md");
 
     @Test
     void bothProcessorsWorkAndTheReferenceNamesEachRefusedField() throws Exception {

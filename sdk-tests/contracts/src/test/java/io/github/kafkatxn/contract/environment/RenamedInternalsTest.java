@@ -31,7 +31,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A later kafka-clients has renamed internals that the reference lists. The programs behave as its tables say. */
 @Tag("exhaustive")
 class RenamedInternalsTest {
-    private static final Path REFERENCE = Path.of("../../sdk/docs/reference/kafka-internals.md");
+    private static final List<Path> REFERENCES =
+            List.of(Path.of("../../sdk/docs/trust.md"), Path.of("src/test/resources/kafka-internals.txt"));
+    private static final List<String> HEADINGS =
+            List.of("## What it touches in kafka-clients", "## Fields", "## Classes and metrics");
     private static final Pattern NAME = Pattern.compile("`([^`]+)`");
 
     @AutoClose("shutdownNow")
@@ -109,10 +112,15 @@ class RenamedInternalsTest {
     /** {@return the rows of the tables of fields, classes and metrics} */
     private static List<Row> rows() throws IOException {
         List<Row> rows = new ArrayList<>();
+        List<String> lines = new ArrayList<>();
+        for (Path reference : REFERENCES) {
+            lines.addAll(Files.readAllLines(reference));
+        }
+        assertThat(lines).containsAll(HEADINGS);
         boolean listsInternals = false;
-        for (String line : Files.readAllLines(REFERENCE)) {
+        for (String line : lines) {
             if (line.startsWith("## ")) {
-                listsInternals = line.equals("## Fields") || line.equals("## Classes and metrics");
+                listsInternals = HEADINGS.contains(line);
             } else if (listsInternals && line.startsWith("| ") && line.contains("`")) {
                 String[] cells = line.split("\\|", -1);
                 List<String> names = NAME.matcher(cells[1])
