@@ -108,24 +108,25 @@ class ReadmeTest {
 
     /** A reader pastes this block into an empty project, so it has no package, and needs no other example. */
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "sdk/docs/getting-started.md",
-                "sdk/docs/producer.md",
-                "sdk/docs/processors.md",
-                "sdk/docs/loops.md",
-                "sdk/docs/pool.md",
-                "sdk/docs/import.md",
-                "sdk/docs/security.md",
-                "sdk-tests/README.md"
-            })
+    @ValueSource(strings = {"sdk/docs/getting-started.md", "sdk/docs/import.md"})
     void theFirstJavaBlockIsAWholeFile(String page, @TempDir Path project) throws IOException {
         assertCompilesAlone(all(JAVA_BLOCK, ROOT.resolve(page)).get(0), project);
     }
 
     /** The pages quote the important lines of these programs, and tell the reader to copy the file. */
     @ParameterizedTest
-    @ValueSource(strings = {"PaymentService"})
+    @ValueSource(
+            strings = {
+                "PaymentService",
+                "PayOrders",
+                "PaymentProcessor",
+                "PaymentLoop",
+                "Transfers",
+                "SecurePayment",
+                "ImportFile",
+                "InDoubtCommitTest",
+                "OrderPaymentTest"
+            })
     void theLinkedProgramNeedsNoOtherFile(String name, @TempDir Path project) throws IOException {
         Path file = find(ROOT.resolve("examples/src"), Pattern.compile(name + "\\.java"))
                 .getFirst();
