@@ -89,7 +89,7 @@ class LoopSimulationTest {
         private final Map<TopicPartition, Integer> safe = new HashMap<>();
 
         private final Map<TopicPartition, Integer> counters = new HashMap<>();
-        private Set<TopicPartition> newPositions = Set.of();
+        private final Set<TopicPartition> newPositions = new HashSet<>();
         private boolean awaitsOutcome;
         private boolean faults = true;
         private long now;
@@ -291,6 +291,7 @@ class LoopSimulationTest {
         }
 
         private boolean storePositions() {
+            newPositions.clear();
             try {
                 positions.storePositions(this, () -> now);
                 return true;
@@ -301,7 +302,7 @@ class LoopSimulationTest {
 
         @Override
         public Map<TopicPartition, OffsetAndMetadata> marked(Map<TopicPartition, OffsetAndMetadata> offsets) {
-            newPositions = Set.copyOf(offsets.keySet());
+            newPositions.addAll(offsets.keySet());
             return offsets;
         }
 

@@ -12,6 +12,7 @@ import io.github.kafkatxn.loop.internal.PartitionPosition.Stage;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -550,6 +551,55 @@ class PositionsTest {
         positions.failed(Map.of());
 
         assertThat(positions.renewals(asked -> Map.of(), now)).isEqualTo(withOffsets ? committed : Map.of());
+    }
+
+    /** If the brokers have skipped the marker of the abort, the renewal would otherwise commit the aborted offset. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRenewalReplacesAnAbortedOffsetUnlessACommitHas(boolean repeated) {
+        begin();
+        poll(A, 0, 1);
+        take();
+        positions.sendsOffsets();
+        positions.committed(positions.offsets(), now);
+        poll(B, 0, 3);
+        take();
+        positions.sendsOffsets();
+        positions.failed(Map.of());
+        if (repeated) {
+            now += MINUTE / 2;
+            take();
+            positions.committed(positions.offsets(), now);
+        }
+        Map<TopicPartition, Long> written = new HashMap<>();
+
+        positions.storePositions(storeIn(written), () -> now);
+
+        assertThat(written).isEqualTo(repeated ? Map.of(A, 1L) : Map.of(A, 1L, B, 0L));
+    }
+
+    private static OffsetStore storeIn(Map<TopicPartition, Long> written) {
+        return new OffsetStore() {
+            @Override
+            public Map<TopicPartition, OffsetAndMetadata> marked(Map<TopicPartition, OffsetAndMetadata> offsets) {
+                return offsets;
+            }
+
+            @Override
+            public boolean mayRenew() {
+                return true;
+            }
+
+            @Override
+            public Map<TopicPartition, OffsetAndMetadata> stableOffsets(List<TopicPartition> partitions) {
+                return Map.of();
+            }
+
+            @Override
+            public void commit(Map<TopicPartition, OffsetAndMetadata> offsets) {
+                offsets.forEach((partition, offset) -> written.put(partition, offset.offset()));
+            }
+        };
     }
 
     @Test

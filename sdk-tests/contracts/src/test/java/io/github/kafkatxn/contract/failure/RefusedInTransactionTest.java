@@ -86,22 +86,6 @@ class RefusedInTransactionTest {
         }
     }
 
-    /** A broker that has just started can refuse one login. The slow responses after it are an outage. */
-    @Test
-    void oneRefusalEndsNoWaitForRecords() {
-        try (var producer = patientProducer()) {
-            Transaction<String, String> transaction = beginWithRecord(producer);
-            FaultRule refusal = refuseOneLoginAtNext(ApiKey.PRODUCE);
-            cluster.faults().on(ApiKey.PRODUCE).fromClients().once().delay(Duration.ofSeconds(6));
-            transaction.send(new ProducerRecord<>(OUT, "second"));
-
-            transaction.commit().orElseThrow();
-
-            assertThat(refusal.hits()).isOne();
-            assertThat(cluster.records(OUT)).extracting(TopicRecord::value).containsExactly("first", "second");
-        }
-    }
-
     @Test
     void aRefusalBeforeTheCommitDoesNotEndItsWait() {
         try (var producer = patientProducer()) {

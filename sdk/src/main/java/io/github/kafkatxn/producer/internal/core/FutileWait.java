@@ -4,6 +4,7 @@ import io.github.kafkatxn.internal.time.Deadline;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells an outage from a wait that cannot succeed. A call waits long, so that a broker can return. But a broker may
@@ -23,25 +24,33 @@ public final class FutileWait {
     private final BooleanSupplier sign;
     private volatile boolean ended;
 
-    /** @param sign says whether the wait is futile; is only asked after the usual end */
+    /** @param sign says whether the wait is futile */
     FutileWait(Deadline usualEnd, BooleanSupplier sign) {
         this.usualEnd = usualEnd;
         this.sign = sign;
     }
 
     /**
-     * {@return a sign that appears when a counter grows between two questions} The client sends records again after a
-     * refusal. So an old refusal is no sign, because the records may now wait for an outage.
+     * {@return a sign that appears when a counter still grows this long after it has first grown} The client sends
+     * records again after a refusal. So one refusal is no sign: a broker that has just returned can cause it.
      */
-    static BooleanSupplier keepsGrowing(DoubleSupplier refusals) {
+    static BooleanSupplier keepsGrowing(DoubleSupplier refusals, Duration time) {
         return new BooleanSupplier() {
             private double last = Double.POSITIVE_INFINITY;
+            private @Nullable Deadline patience;
 
             @Override
             public synchronized boolean getAsBoolean() {
                 double earlier = last;
                 last = refusals.getAsDouble();
-                return last > earlier;
+                if (last <= earlier) {
+                    return false;
+                }
+                if (patience == null) {
+                    patience = Deadline.in(time);
+                    return false;
+                }
+                return patience.hasPassed();
             }
         };
     }
@@ -52,7 +61,7 @@ public final class FutileWait {
 
     /** {@return whether the usual time is over, and the wait is futile} Call it repeatedly. It stays true. */
     public boolean mustEnd() {
-        if (!ended && usualEnd.hasPassed() && sign.getAsBoolean()) {
+        if (!ended && sign.getAsBoolean() && usualEnd.hasPassed()) {
             ended = true;
         }
         return ended;

@@ -72,11 +72,11 @@ public final class RecordDelivery {
     /** {@return the watch for a wait for records, which begins now} */
     public FutileWait beginWait(Deadline deadline) {
         boolean endsAtSplits = usualWait != null;
+        Duration usual = Objects.requireNonNullElse(usualWait, FutileWait.USUAL);
         BooleanSupplier refused = FutileWait.keepsGrowing(
-                () -> core.refusedLogins.getAsDouble() + (endsAtSplits ? core.splitBatches.getAsDouble() : 0));
+                () -> core.refusedLogins.getAsDouble() + (endsAtSplits ? core.splitBatches.getAsDouble() : 0), usual);
         return new FutileWait(
-                deadline.within(Objects.requireNonNullElse(usualWait, FutileWait.USUAL)),
-                () -> !deadline.hasPassed() && (refused.getAsBoolean() || !isClientRunning()));
+                deadline.within(usual), () -> !deadline.hasPassed() && (refused.getAsBoolean() || !isClientRunning()));
     }
 
     /** {@return why the wait for the records has ended early, or null} That does not fail the transaction. */

@@ -122,7 +122,8 @@ final class QuietOffsets {
                 offsets.putAll(consumer.committed(quiet, QUESTION));
             }
             if (mayBeUndone && SeekBack.isMember(group)) {
-                quiet.forEach(partition -> undone(consumer, group, partition, offsets.get(partition))
+                Map<String, Boolean> sameTopics = new HashMap<>();
+                quiet.forEach(partition -> undone(consumer, group, partition, offsets.get(partition), sameTopics)
                         .ifPresent(own -> offsets.put(partition, own)));
             }
             complete = true;
@@ -145,13 +146,15 @@ final class QuietOffsets {
             Consumer<?, ?> consumer,
             ConsumerGroupMetadata group,
             TopicPartition partition,
-            @Nullable OffsetAndMetadata reported) {
-        String topic = partition.topic();
+            @Nullable OffsetAndMetadata reported,
+            Map<String, Boolean> sameTopics) {
         return history.missed(group, partition, reported)
                 .filter(own -> positions.isAt(consumer, partition, own.offset()))
                 .filter(own -> reported != null
-                        || new SeekBack(consumer, history)
-                                .exists(group, topic, topics.ids().get(topic)))
+                        || sameTopics.computeIfAbsent(
+                                partition.topic(),
+                                topic -> new SeekBack(consumer, history)
+                                        .exists(group, topic, topics.ids().get(topic))))
                 .map(Commit::sent);
     }
 

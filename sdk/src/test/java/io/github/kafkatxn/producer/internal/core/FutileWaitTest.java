@@ -12,34 +12,45 @@ class FutileWaitTest {
 
     @Test
     void oldRefusalsAreNoSign() {
-        FutileWait wait = after(Duration.ZERO);
+        FutileWait wait = after(Duration.ZERO, Duration.ZERO);
 
         assertThat(wait.mustEnd()).isFalse();
         assertThat(wait.mustEnd()).isFalse();
     }
 
     @Test
-    void aFurtherRefusalEndsTheWaitForGood() {
-        FutileWait wait = after(Duration.ZERO);
-        assertThat(wait.mustEnd()).isFalse();
+    void refusalsThatContinueEndTheWaitForGood() {
+        FutileWait wait = after(Duration.ZERO, Duration.ZERO);
 
-        refusals.incrementAndGet();
+        assertThat(endsAfter(2, wait)).isTrue();
+        assertThat(wait.mustEnd()).isTrue();
+    }
 
-        assertThat(wait.mustEnd()).isTrue();
-        assertThat(wait.mustEnd()).isTrue();
+    @Test
+    void oneRefusalAtTheEndOfAnOutageIsNoSign() {
+        assertThat(endsAfter(1, after(Duration.ZERO, Duration.ZERO))).isFalse();
+    }
+
+    @Test
+    void norAreSeveralWithinAShortTime() {
+        assertThat(endsAfter(5, after(Duration.ZERO, Duration.ofDays(1)))).isFalse();
     }
 
     @Test
     void refusalsEndNoWaitWithinTheUsualTime() {
-        FutileWait wait = after(Duration.ofDays(1));
-        assertThat(wait.mustEnd()).isFalse();
-
-        refusals.incrementAndGet();
-
-        assertThat(wait.mustEnd()).isFalse();
+        assertThat(endsAfter(5, after(Duration.ofDays(1), Duration.ZERO))).isFalse();
     }
 
-    private FutileWait after(Duration usual) {
-        return new FutileWait(Deadline.in(usual), FutileWait.keepsGrowing(refusals::get));
+    private boolean endsAfter(int furtherRefusals, FutileWait wait) {
+        boolean ends = wait.mustEnd();
+        for (int i = 0; i < furtherRefusals; i++) {
+            refusals.incrementAndGet();
+            ends = wait.mustEnd();
+        }
+        return ends;
+    }
+
+    private FutileWait after(Duration usual, Duration growth) {
+        return new FutileWait(Deadline.in(usual), FutileWait.keepsGrowing(refusals::get, growth));
     }
 }

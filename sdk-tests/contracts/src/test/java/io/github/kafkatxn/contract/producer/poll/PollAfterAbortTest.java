@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
-import io.github.kafkatxn.cluster.junit.WithKafka;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,7 +25,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * After an abort, a member restores the offsets that its group has lost. The code owns the consumer, so a lower offset
  * can also be its choice. {@code UndoneOffsetsTest} has the cases that loops and processors share.
  */
-@WithKafka(properties = PollFixture.NO_DELAY)
 class PollAfterAbortTest extends PollFixture {
     /** Without its leader epoch, the next consumer would not notice a truncation. */
     @ParameterizedTest

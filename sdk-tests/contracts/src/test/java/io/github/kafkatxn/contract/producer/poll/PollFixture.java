@@ -10,9 +10,6 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(180)
 @WithThreeNodes
 abstract class PollFixture {
-    /** A group of the classic protocol forms at once. */
-    static final String NO_DELAY = "group.initial.rebalance.delay.ms=0";
-
     ReferenceCluster kafka;
     Payer payer;
 

@@ -8,7 +8,6 @@ import static io.github.kafkatxn.contract.producer.poll.Payer.pay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.producer.poll.Payer.Mishap;
 import io.github.kafkatxn.contract.support.CapturedLog;
 import io.github.kafkatxn.producer.Transaction;
@@ -25,7 +24,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What programs do after a failure, from their time with a plain consumer, neither loses nor repeats records. */
-@WithKafka(properties = PollFixture.NO_DELAY)
 class PollHabitsTest extends PollFixture {
     /** With offset 3, the program seeks past the last record, and the outputs of the earlier ones are aborted. */
     @ParameterizedTest

@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
-import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.producer.poll.Payer.Mishap;
 import io.github.kafkatxn.contract.support.PassiveInterceptor;
 import io.github.kafkatxn.internal.time.Deadline;
@@ -32,7 +31,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a program with {@code poll} learns of a failed commit, and when it may ignore that. */
-@WithKafka(properties = PollFixture.NO_DELAY)
 @SuppressWarnings("FutureReturnValueIgnored") // The commit returns the failure.
 class PollResultsTest extends PollFixture {
     @ParameterizedTest

@@ -11,7 +11,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.FaultRule;
-import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.contract.producer.poll.Payer.Mishap;
 import io.github.kafkatxn.contract.support.PassiveInterceptor;
 import java.util.ArrayList;
@@ -32,7 +31,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A failure moves the consumer back at once, and a seek of the program is obeyed unless it skips a failure. */
-@WithKafka(properties = PollFixture.NO_DELAY)
 class PollSeeksTest extends PollFixture {
     /** The program stops directly after the failure, and its consumer commits its positions when it closes. */
     @ParameterizedTest
