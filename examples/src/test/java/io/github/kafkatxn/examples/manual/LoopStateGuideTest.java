@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.Test;
@@ -62,7 +63,8 @@ class LoopStateGuideTest {
                 .on(ORDERS, (order, outputs) -> {
                     changed.putIfAbsent(order.key(), committed.getOrDefault(order.key(), 0L));
                     long count = changed.merge(order.key(), 1L, Long::sum);
-                    outputs.send(COUNTS, order.key(), Long.toString(count));
+                    outputs.send(
+                            COUNTS, new ProducerRecord<>(COUNTS.name(), order.partition(), order.key(), "" + count));
                     outputs.send(PAYMENTS, order.key(), "paid " + Long.parseLong(order.value())); // throws for "ten"
                 })
                 .listener(new LoopListener() {
