@@ -29,6 +29,20 @@ import org.junit.jupiter.api.Test;
 /**
  * Tests single calls without a cluster. Mockito 5 can mock the final classes, and {@link ErrorClassifier} creates real
  * errors.
+ *
+ * <p>These arguments of {@code ErrorClassifier.classify} give each type of result:
+ *
+ * <ul>
+ *   <li>{@code Retriable}: {@code COMMIT, new TimeoutException(), COMPLETING}
+ *   <li>{@code RefreshRetriable}: {@code PARTITIONS_FOR, new TimeoutException(new UnknownTopicOrPartitionException()),
+ *       USABLE}
+ *   <li>{@code Abortable}: {@code SEND, new TransactionAbortableException(""), USABLE}
+ *   <li>{@code ApplicationRecoverable}: {@code COMMIT, new ProducerFencedException(""), COMPLETING}
+ *   <li>{@code InvalidConfiguration}: {@code SEND, new TopicAuthorizationException(""), USABLE}
+ * </ul>
+ *
+ * <p>The last argument is the state of the producer: {@code COMPLETING} while it waits for the response to a commit or
+ * abort, and otherwise {@code USABLE}. The exceptions are in {@code org.apache.kafka.common.errors}.
  */
 class ShareWorkerMockTest {
     private final TransactionalShareConsumer<String, String> consumer = mock();

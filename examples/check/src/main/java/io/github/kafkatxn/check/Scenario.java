@@ -35,13 +35,30 @@ record Scenario(Kind kind, @Nullable Request request) {
         CLEAN,
         /** Has no fault. The inputs arrive one by one, because an application can override {@code max.poll.records}. */
         SMALL_POLLS,
+        /** The input ends with a record of an aborted transaction. This is one run. */
         ABORTED_INPUT,
+        /** The broker refuses the request with an error that is usual for it. */
         ERROR,
+        /** The broker handles the request, and closes the connection. */
         LOST_RESPONSE,
+        /**
+         * The instance loses the cluster before the broker handles the request. Its session and its transaction expire,
+         * and a new instance starts with its name.
+         */
         CRASH_BEFORE,
+        /**
+         * The instance loses the cluster after the broker handles the request. Its session and its transaction expire,
+         * and a new instance starts with its name.
+         */
         CRASH_AFTER,
+        /**
+         * The response takes 5 seconds, and {@code max.block.ms} is 2 seconds. If your application sets a longer
+         * timeout, exceed it with {@code lateBy}.
+         */
         LATE_RESPONSE,
+        /** The requests of the instance hang until a second instance has its partitions. */
         ZOMBIE,
+        /** The request hangs until a second instance joins. */
         REBALANCE
     }
 

@@ -42,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  * that topic, the brokers may create it again without compaction, and the relay then cannot start. Producer
  * interceptors also receive the records of that topic.
  *
+ * <p>If the database does not respond for 30 s, or has become read-only, the relay reports a failure and takes another
+ * connection.
+ *
  * <p>The relay can need several attempts to find the row of a rejected record, and {@code failure()} can be empty
  * meanwhile. If the record is too large, the relay may first report only a timeout. Messages can name
  * {@code callTimeout}, which is 45 s, or {@code max.block.ms} if that is longer.
@@ -324,7 +327,8 @@ public final class Outbox implements AutoCloseable {
 
         /**
          * How often the active relay looks for new records while the table is empty, default 50 ms. For half a second
-         * after a batch, it looks up to ten times as often, but rests nine times as long as a look takes.
+         * after a batch, it looks up to ten times as often, but rests nine times as long as a query takes. Each query
+         * is a short database transaction with two statements.
          *
          * @param interval from 1 ms to 1 s
          * @return this

@@ -36,6 +36,8 @@ import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
  * content type. So a {@code POST} to {@code deadletters} or {@code kafkatxn} that has the header {@code Origin} needs
  * that type. Without it, the request changes nothing, and fails, usually with the status 403 or 415. This applies to
  * Spring MVC, WebFlux and Jersey, also on a separate management port.
+ *
+ * <p>If the application has its own endpoint with the id {@code deadletters}, the starter does not register this one.
  */
 @WebEndpoint(id = DeadLettersEndpoint.ID, defaultAccess = Access.READ_ONLY)
 final class DeadLettersEndpoint {

@@ -20,11 +20,12 @@ import org.springframework.boot.convert.DurationUnit;
  * The properties {@code kafka-txn.processors.<bean>.*}. If a property is not set, the value of the
  * {@link ProcessorDefinition} or the default of {@link ProcessorBuilder} applies.
  *
- * @param groupId Id of the group, and prefix of the transactional ids. Required.
+ * @param groupId Id of the group, and prefix of the transactional ids. Required. Two beans may read one topic in one
+ *     group only if one of them has an instance, auto-startup=false, or other brokers.
  * @param shareGroup Whether to read as a member of a share group instead of a consumer group.
- * @param autoStartup Whether the processor starts with the application context.
+ * @param autoStartup Whether the processor starts with the application context. Otherwise call restart.
  * @param outputTopics Topics to which the transforms send. Only the preflight check uses them.
- * @param preflightTimeout Maximum time for which the preflight check delays the start.
+ * @param preflightTimeout Maximum time for which the preflight check delays the start. Defaults to 10s.
  * @param deadLetterTopic Topic for records that cannot be processed. Without it, the processor stops at such a record.
  *     Required in a share group.
  * @param instance Unique name of this instance, which keeps its transactional ids after a restart.
@@ -39,7 +40,8 @@ import org.springframework.boot.convert.DurationUnit;
  *     output partitions.
  * @param transformTimeout Maximum time for one call of a transform. Defaults to 5m.
  * @param giveUpAfter Duration of an outage after which the processor stops. Defaults to 365d.
- * @param shutdownTimeout Maximum time for a stop. Defaults to 80% of spring.lifecycle.timeout-per-shutdown-phase.
+ * @param shutdownTimeout Maximum time for a stop. Defaults to 80% of spring.lifecycle.timeout-per-shutdown-phase, which
+ *     is also the maximum.
  * @param atLeastOnce Whether a share group accepts brokers that cannot acknowledge records in a transaction. The value
  *     false does not undo atLeastOnce() in the definition.
  * @param maxDeliveries Delivery at which a record of a share group becomes a dead letter. Defaults to 5.
@@ -62,7 +64,7 @@ import org.springframework.boot.convert.DurationUnit;
  * @param formerGroups Ids that this processor has had before. It takes over their open retries and their dead letters.
  * @param countRetryMoves Whether max-dead-letters-in-a-row also limits the moves to a retry topic.
  * @param createTopics Whether each start creates the missing dead-letter, retry, replay, ledger and state topics with
- *     safe settings. Needs the ACL Create for them.
+ *     safe settings. Needs the ACL Create for them. A failure is logged, and does not prevent the start.
  * @param rateLimit Number of transforms that this instance starts per second at most. By default there is no limit.
  * @param ledgerTopicPrefix Prefix of the ledger topics that make a share group exactly-once on released brokers. The
  *     name of each input topic follows it.

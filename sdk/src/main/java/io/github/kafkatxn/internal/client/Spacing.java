@@ -13,6 +13,13 @@ import java.util.concurrent.TimeUnit;
  * holds the records for 20 ms. It is quicker to wait for the few writes of the coordinator. So the first leader waits
  * for the {@link CoordinatorPause}, and each further leader for the response of the previous one, or for a short gap.
  *
+ * <p>The pause is shorter than 12 ms, or than 20 ms if the brokers are far away, and the time that the application
+ * needs between two transactions counts towards it. A gap lasts at most 8 ms, and no leader waits longer than 100 ms.
+ *
+ * <p>An idle coordinator finishes a transaction only when its broker handles another request. So if the pause alone
+ * does not help, the producer sends up to two Metadata requests for no topic during it, and one whenever the first
+ * leader has not answered after 10 ms.
+ *
  * <p>Nothing waits unless the {@link SpacingPeriods} say so.
  */
 final class Spacing {

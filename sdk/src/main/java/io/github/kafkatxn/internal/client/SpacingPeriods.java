@@ -5,8 +5,9 @@ package io.github.kafkatxn.internal.client;
  * nanoseconds.
  *
  * <p>A period with waits begins when the holds of recent transactions have cost clearly more than the waits would have.
- * But a slow response looks like a hold. So a period ends early if its waits gain nothing. Otherwise it ends after a
- * number of transactions, and the holds must show again.
+ * But a slow response looks like a hold. So a period ends early if four transactions in a row gain nothing, or if
+ * useless waits keep adding up, and the next one can begin about 50 transactions later. Otherwise it ends after at most
+ * 512 transactions, and the holds must show again.
  */
 final class SpacingPeriods {
     /** One transaction counts for at most this loss, so a single stall of the JVM or of a broker begins no period. */
