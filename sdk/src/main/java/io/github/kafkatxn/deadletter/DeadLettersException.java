@@ -24,10 +24,10 @@ public final class DeadLettersException extends RuntimeException {
     /** The reason. */
     private final Kind kind;
 
-    /** The letters in committed transactions. */
+    /** The dead letters in committed transactions. */
     private final long handled;
 
-    /** The letters in a transaction whose outcome is unknown. */
+    /** The dead letters in a transaction whose outcome is unknown. */
     private final long inDoubt;
 
     /**
@@ -51,14 +51,14 @@ public final class DeadLettersException extends RuntimeException {
         return kind;
     }
 
-    /** {@return how many letters the call had replayed or discarded before it failed} */
+    /** {@return how many dead letters the call had replayed or discarded before it failed} */
     public long handled() {
         return handled;
     }
 
     /**
-     * {@return how many further letters were in a commit without a known outcome} The next call finds out, and handles
-     * them only if that commit has failed.
+     * {@return how many further dead letters were in a commit without a known outcome} The next call finds out, and
+     * handles them only if that commit has failed.
      */
     public long inDoubt() {
         return inDoubt;

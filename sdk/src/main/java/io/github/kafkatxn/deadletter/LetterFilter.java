@@ -19,13 +19,13 @@ public final class LetterFilter {
         this.condition = condition;
     }
 
-    /** {@return a filter for all letters of the group} */
+    /** {@return a filter for all dead letters of the group} */
     public static LetterFilter all() {
         return new LetterFilter(null, letter -> true);
     }
 
     /**
-     * {@return a filter for exactly these letters}
+     * {@return a filter for exactly these dead letters}
      *
      * @param ids values of {@link Letter#id()}. An empty collection selects nothing
      * @throws IllegalArgumentException if one of them is not an id
@@ -37,7 +37,7 @@ public final class LetterFilter {
     }
 
     /**
-     * {@return a filter for the letters of one input topic}
+     * {@return a filter for the dead letters of one input topic}
      *
      * @param topic its name
      */
@@ -47,7 +47,7 @@ public final class LetterFilter {
     }
 
     /**
-     * {@return a filter for the letters with one cause} Subclasses do not match.
+     * {@return a filter for the dead letters with one cause} Subclasses do not match.
      *
      * @param className the full name, as in {@link Letter#exception()}
      */
@@ -57,7 +57,7 @@ public final class LetterFilter {
     }
 
     /**
-     * {@return a filter for the letters that were written at this time or later}
+     * {@return a filter for the dead letters that were written at this time or later}
      *
      * @param time the earliest {@link Letter#failedAt()}
      */
@@ -67,7 +67,7 @@ public final class LetterFilter {
     }
 
     /**
-     * {@return a filter for the letters that were written before this time}
+     * {@return a filter for the dead letters that were written before this time}
      *
      * @param time the first {@link Letter#failedAt()} that does not match
      */
@@ -77,18 +77,18 @@ public final class LetterFilter {
     }
 
     /**
-     * {@return a filter for the letters that meet a condition of your own, for example about their key}
+     * {@return a filter for the dead letters that meet a condition of your own, for example about their key}
      *
-     * @param condition runs on the thread that calls {@link DeadLetters}, and must not change the letter
+     * @param condition runs on the thread that calls {@link DeadLetters}, and must not change the dead letter
      */
     public LetterFilter matching(Predicate<Letter> condition) {
         return and(Objects.requireNonNull(condition, "condition"));
     }
 
     /**
-     * {@return whether this filter selects a letter}
+     * {@return whether this filter selects a dead letter}
      *
-     * @param letter the letter
+     * @param letter the dead letter
      */
     public boolean matches(Letter letter) {
         return condition.test(letter);

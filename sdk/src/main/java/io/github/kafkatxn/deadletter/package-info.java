@@ -9,7 +9,7 @@
  * }</pre>
  *
  * <p>Start at {@link io.github.kafkatxn.deadletter.DeadLetters}. A {@link io.github.kafkatxn.deadletter.LetterFilter}
- * selects the letters.
+ * selects the dead letters.
  */
 @NullMarked
 package io.github.kafkatxn.deadletter;

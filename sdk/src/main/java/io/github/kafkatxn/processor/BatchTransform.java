@@ -17,8 +17,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
  * <p>If the brokers accept only some outputs in time, the recovery can take minutes for each batch. So use {@code on}
  * instead of {@code onBatch} if the brokers need more than 5 s for the outputs of 250 records.
  *
- * <p>If a call with several records fails, no meter counts that failure, and the log omits repeated warnings about such
- * calls.
+ * <p>If a call with several records fails, no metric counts that failure, and the log omits repeated warnings about
+ * such calls.
  *
  * @param <K> key type of the input
  * @param <V> value type of the input

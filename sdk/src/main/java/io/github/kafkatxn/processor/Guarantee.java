@@ -6,7 +6,7 @@ import java.util.Locale;
 public enum Guarantee {
     /**
      * The outputs of a record become visible once. Their transaction also contains the offset or the acknowledgement of
-     * the record, or its claim in a {@linkplain ProcessorBuilder#ledgerTopicPrefix ledger}.
+     * the record, or its entry in a {@linkplain ProcessorBuilder#ledgerTopicPrefix ledger}.
      */
     EXACTLY_ONCE,
     /**

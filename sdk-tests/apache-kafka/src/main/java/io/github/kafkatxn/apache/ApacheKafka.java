@@ -113,15 +113,15 @@ public final class ApacheKafka implements AutoCloseable {
     }
 
     /**
-     * Returns the configuration of a client that may do everything. With authorization, the client logs in as the super
-     * user.
+     * Returns the configuration of a client that may do everything. With authorization, the client authenticates as the
+     * super user.
      */
     public Map<String, Object> adminConfig() {
         return settings.authorization() ? clientConfig(SaslUsers.SUPER_USER) : connection(bootstrapServers());
     }
 
     /**
-     * Returns the configuration of a client that logs in as a user of the settings.
+     * Returns the configuration of a client that authenticates as a user of the settings.
      *
      * @throws IllegalStateException without {@link ApacheKafkaSettings.Builder#authorization()}
      * @throws IllegalArgumentException if the settings have no such user

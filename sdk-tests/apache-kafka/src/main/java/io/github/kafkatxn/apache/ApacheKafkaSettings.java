@@ -242,8 +242,8 @@ public final class ApacheKafkaSettings {
         }
 
         /**
-         * Clients must log in (SASL/PLAIN without TLS), and Kafka's {@code StandardAuthorizer} checks ACLs. A user
-         * without an ACL may do nothing. {@link ApacheKafka#adminConfig()} logs in as a super user.
+         * Clients must authenticate (SASL/PLAIN without TLS), and Kafka's {@code StandardAuthorizer} checks ACLs. A
+         * user without an ACL may do nothing. {@link ApacheKafka#adminConfig()} authenticates as a super user.
          */
         public Builder authorization() {
             authorization = true;

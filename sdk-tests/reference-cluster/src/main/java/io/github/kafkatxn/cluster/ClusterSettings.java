@@ -277,7 +277,7 @@ public final class ClusterSettings {
         /**
          * Adds a user who has only the rights that ACLs allow.
          *
-         * <p>If there is at least one user, all clients must log in (security protocol SASL_PLAINTEXT, mechanism
+         * <p>If there is at least one user, all clients must authenticate (security protocol SASL_PLAINTEXT, mechanism
          * PLAIN), and the nodes check the ACLs of each request.
          *
          * @param name the name; the principal is {@code User:name}
@@ -293,7 +293,7 @@ public final class ClusterSettings {
         }
 
         /**
-         * Adds a super user, who has all rights. All clients must log in, as with {@link #user(String, String)}.
+         * Adds a super user, who has all rights. All clients must authenticate, as with {@link #user(String, String)}.
          *
          * @param name the name
          * @param password the password

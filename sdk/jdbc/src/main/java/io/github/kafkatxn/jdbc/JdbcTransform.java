@@ -48,7 +48,7 @@ import org.apache.kafka.common.config.ConfigException;
  *
  * <p>After a deadlock, a serialization failure or a lock timeout, the processor repeats the records. If several records
  * shared the transaction, then for 30 s each record gets a transaction of its own, so that your code controls the order
- * of locks. The log, the meters and the health details can show such a conflict as a short outage. If the wait for a
+ * of locks. The log, the metrics and the health details can show such a conflict as a short outage. If the wait for a
  * lock makes a call of your transform exceed {@code transformTimeout}, that call does count as a failed attempt.
  *
  * <p>A statement timeout below {@code transformTimeout} counts as an outage, so a statement that is always too slow

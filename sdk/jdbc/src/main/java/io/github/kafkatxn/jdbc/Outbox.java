@@ -38,9 +38,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  *
  * <p>Only one thread at a time uses the serdes of a topic, so a slow serializer delays other requests. If at least
- * three brokers are running, the relay creates the topic of its position with at least three replicas. If you delete
- * that topic, the brokers may create it again without compaction, and the relay then cannot start. Producer
- * interceptors also receive the records of that topic.
+ * three brokers are running, the relay creates the topic in which it notes its progress with at least three replicas.
+ * If you delete that topic, the brokers may create it again without compaction, and the relay then cannot start.
+ * Producer interceptors also receive the records of that topic.
  *
  * <p>If the database does not respond for 30 s, or has become read-only, the relay reports a failure and takes another
  * connection.
@@ -95,7 +95,7 @@ public final class Outbox implements AutoCloseable {
      * @param database the database of the application
      * @param bootstrapServers host:port pairs, separated by commas
      * @param name the same in all instances, such as {@code shop-outbox}. The transactional id begins with it. The
-     *     relay stores its position in a compacted topic with this name, which it creates if necessary. Do not use the
+     *     relay notes its progress in a compacted topic with this name, which it creates if necessary. Do not use the
      *     name of a topic of your application. An outbox with another name needs its own table: pass a database with
      *     another {@linkplain Database#withTablePrefix prefix}. Otherwise the relay of the first outbox also sends the
      *     records of the second outbox. The second one refuses records once it knows that the first one has other
@@ -326,9 +326,9 @@ public final class Outbox implements AutoCloseable {
         }
 
         /**
-         * How often the active relay looks for new records while the table is empty, default 50 ms. For half a second
-         * after a batch, it looks up to ten times as often, but rests nine times as long as a query takes. Each query
-         * is a short database transaction with two statements.
+         * How often the active relay queries the table while it is empty, default 50 ms. For half a second after it has
+         * sent rows, it queries up to ten times as often, but rests nine times as long as a query takes. Each query is
+         * a short database transaction with two statements.
          *
          * @param interval from 1 ms to 1 s
          * @return this

@@ -68,7 +68,7 @@ public final class FailureProperties {
      *
      * @param stateTopic Compacted topic that records replays and discards. Defaults to the name of the dead-letter
      *     topic, followed by -state.
-     * @param replayedByGroup Group whose committed offsets mark the letters that an earlier program has replayed.
+     * @param replayedByGroup Group whose committed offsets mark the dead letters that an earlier program has replayed.
      * @param replayToInputTopics Whether the Actuator endpoint replays to the input topics instead of the replay topic
      *     or the first retry topic. Other groups that read these topics then process the records again.
      */

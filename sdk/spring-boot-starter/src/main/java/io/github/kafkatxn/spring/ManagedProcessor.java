@@ -97,7 +97,7 @@ public final class ManagedProcessor {
 
     /**
      * The processor also guesses former groups by their names. Another service with the same bean name could share the
-     * dead-letter topic, so only the listed groups may lose their letters to this one.
+     * dead-letter topic, so only the listed groups may lose their dead letters to this one.
      */
     private DeadLetters deadLetters(Processor source) {
         return KafkaTxnProperties.withPrefixInErrors(

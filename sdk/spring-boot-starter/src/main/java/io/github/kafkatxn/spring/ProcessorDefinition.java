@@ -29,7 +29,7 @@ import io.github.kafkatxn.processor.ProcessorBuilder;
  *
  * <p>Such a listener must catch and log its exceptions. If it throws, Hibernate skips the listeners of the other
  * records, usually without a warning. The records are still applied, and their outputs are sent. The log may report a
- * failed attempt or a dead letter, but no letter is written.
+ * failed attempt or a dead letter, but no dead letter is written.
  */
 @FunctionalInterface
 public interface ProcessorDefinition {

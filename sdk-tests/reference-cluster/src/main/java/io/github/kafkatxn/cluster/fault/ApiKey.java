@@ -28,7 +28,7 @@ public enum ApiKey {
     DESCRIBE_GROUPS(15),
     /** Lists the groups. */
     LIST_GROUPS(16),
-    /** Chooses the mechanism for the login. */
+    /** Chooses the mechanism for the authentication. */
     SASL_HANDSHAKE(17),
     /** Lists the API keys and versions that a node supports. */
     API_VERSIONS(18),
@@ -64,7 +64,7 @@ public enum ApiKey {
     ALTER_CONFIGS(33),
     /** Reads the sizes of the logs of a node. */
     DESCRIBE_LOG_DIRS(35),
-    /** Logs in. */
+    /** Authenticates. */
     SASL_AUTHENTICATE(36),
     /** Adds partitions to topics. */
     CREATE_PARTITIONS(37),
