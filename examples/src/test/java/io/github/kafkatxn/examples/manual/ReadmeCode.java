@@ -6,7 +6,6 @@ import io.github.kafkatxn.processor.ExactlyOnceProcessor;
 import io.github.kafkatxn.processor.ProcessorBuilder;
 import io.github.kafkatxn.processor.ShareProcessor;
 import io.github.kafkatxn.processor.Topic;
-import io.github.kafkatxn.producer.ProducerSettings;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
@@ -73,10 +72,6 @@ final class ReadmeCode {
         var metrics = TransactionMetrics.create(registry, Tags.of("processor", name), Tags.empty());
         builder.listener(metrics);
         return metrics;
-    }
-
-    static void producerClients(ProducerSettings.Builder builder, TransactionMetrics metrics) {
-        builder.listener(metrics).listener(metrics.producerClients());
     }
 
     static void broker() {
