@@ -11,6 +11,7 @@ import io.github.kafkatxn.contract.support.OnCluster;
 import io.github.kafkatxn.producer.internal.core.BareProducer;
 import io.github.kafkatxn.producer.internal.core.BareTransaction;
 import io.github.kafkatxn.result.Action;
+import io.github.kafkatxn.result.TxnError;
 import java.time.Duration;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.AfterEach;
@@ -30,11 +31,11 @@ class LongDeliveryTest extends LoginFixture {
         producer.close();
     }
 
-    private void deliverARecord() {
+    private void deliverARecord(Duration callTimeout) {
         out = unique("out");
         cluster.createTopics(out + ":1");
         producer = BareProducer.create(producerSettings().toBuilder()
-                .callTimeout(Duration.ofSeconds(1))
+                .callTimeout(callTimeout)
                 .closeTimeout(Duration.ofSeconds(1))
                 .property("max.block.ms", 1_000)
                 .build());
@@ -47,7 +48,7 @@ class LongDeliveryTest extends LoginFixture {
 
     @Test
     void anOutageMayLastForTheWholeCall() {
-        deliverARecord();
+        deliverARecord(Duration.ofSeconds(1));
         FaultRule outage = cluster.faults().on(ApiKey.PRODUCE).everyTime().hold();
         send();
         outage.awaitHit();
@@ -58,14 +59,16 @@ class LongDeliveryTest extends LoginFixture {
     /** KafkaProducer holds the abort back until the long delivery timeout, so a repetition would wait in vain too. */
     @Test
     void aRefusedLoginEndsTheWaitAndTheAbortIsNotRepeated() {
-        deliverARecord();
+        deliverARecord(TIMEOUT);
         FaultRule refusal = refuseOldLogin();
         cluster.faults().on(ApiKey.PRODUCE).closeBeforeHandling();
         send();
         refusal.awaitHits(2);
 
         assertThat(error(transaction.flush()).message()).contains("not delivered within 1 ms");
-        assertThat(transaction.abort().action()).contains(Action.RECREATE);
+        TxnError abort = error(transaction.abort());
+        assertThat(abort.action()).isEqualTo(Action.RECREATE);
+        assertThat(abort.message()).contains("not answered within 3000 ms");
     }
 
     private void send() {

@@ -23,15 +23,12 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
  * A call waits long only for an outage. The timeouts of this producer outlast the test, so a call returns only if the
  * refused login ends its wait.
  */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
-@Execution(ExecutionMode.CONCURRENT)
 @SuppressWarnings("FutureReturnValueIgnored")
 class RefusedInTransactionTest {
     private static final Duration FOR_EVER = Duration.ofMinutes(15);

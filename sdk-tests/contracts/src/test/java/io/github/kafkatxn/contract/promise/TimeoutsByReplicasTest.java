@@ -22,8 +22,6 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.Serdes;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /**
@@ -31,7 +29,6 @@ import org.junit.jupiter.params.ParameterizedTest;
  * before it (KAFKA-20734). With three, it keeps the short timeouts that make a takeover quick.
  */
 @Timeout(120)
-@Execution(ExecutionMode.CONCURRENT)
 class TimeoutsByReplicasTest {
     private static final Topic<String, String> IN = Topic.of("in", Serdes::String, Serdes::String);
     private static final Topic<String, String> OUT = Topic.of("out", Serdes::String, Serdes::String);

@@ -32,13 +32,16 @@ public final class PoolTimeouts {
         hasLongBatches = true;
     }
 
-    /** The producer has just written to the topics of the batch, so it knows them without a request. */
     void committed(BareProducer<?, ?> producer, PendingBatch batch) {
         if (mayOutlastOutage && !replicas.hasSeenOne()) {
-            for (String topic : batch.topics()) {
-                replicas.note(
-                        producer.partitionsFor(topic).<List<PartitionInfo>>fold(found -> found, error -> List.of()));
-            }
+            note(replicas, producer, batch);
+        }
+    }
+
+    /** The producer has just sent to the topics of the batch, so it knows them without a request. */
+    static void note(Replicas replicas, BareProducer<?, ?> producer, PendingBatch batch) {
+        for (String topic : batch.topics()) {
+            replicas.note(producer.partitionsFor(topic).<List<PartitionInfo>>fold(found -> found, error -> List.of()));
         }
     }
 

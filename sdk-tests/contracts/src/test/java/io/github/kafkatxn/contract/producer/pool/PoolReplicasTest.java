@@ -1,5 +1,6 @@
 package io.github.kafkatxn.contract.producer.pool;
 
+import static io.github.kafkatxn.contract.support.Calls.OWN_THREAD;
 import static io.github.kafkatxn.contract.support.ClusterProbe.get;
 import static io.github.kafkatxn.contract.support.OnCluster.Kind.REFERENCE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -17,6 +18,7 @@ import io.github.kafkatxn.producer.TransactionPool;
 import io.github.kafkatxn.result.BatchResult;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -79,6 +81,31 @@ class PoolReplicasTest extends ProducerFixture {
 
             assertThat(expected.hits()).isPositive();
         }
+    }
+
+    /** The pool has long transactions in both cases. Only the topics of the batch that hangs decide. */
+    @ParameterizedTest
+    @CsvSource({"1, 0", "3, 1"})
+    void aBatchGivesWayToOthersOnlyIfItsAbortIsSafe(int replicas, int newProducers) {
+        String single = probe().createTopic(unique("single"), 1, 1);
+        String slow = probe().createTopic(unique("slow"), 1, replicas);
+        try (TransactionPool<String, String> pool =
+                TransactionPool.start(settings().build(), 1, StringSerializer::new, StringSerializer::new)) {
+            assertThat(send(pool, single, List.of("a"))).isInstanceOf(BatchResult.Committed.class);
+            assertThat(send(pool, single, List.of("b"))).isInstanceOf(BatchResult.Committed.class);
+            FaultRule inits =
+                    cluster().faults().on(ApiKey.INIT_PRODUCER_ID).everyTime().observe();
+            FaultRule late =
+                    cluster().faults().on(ApiKey.PRODUCE).topic(slow).once().delayAnswer(Duration.ofSeconds(3));
+            var hanging = CompletableFuture.supplyAsync(() -> send(pool, slow, List.of("x")), OWN_THREAD);
+            late.awaitHit();
+
+            assertThat(send(pool, single, List.of("c"))).isInstanceOf(BatchResult.Committed.class);
+
+            assertThat(hanging.join()).isInstanceOf(BatchResult.Committed.class);
+            assertThat(Math.min(1, inits.hits())).isEqualTo(newProducers);
+        }
+        assertThat(probe().committedValues(slow)).containsExactly("x");
     }
 
     /** The producer waits 30 s for the response, but the caller does not. */
