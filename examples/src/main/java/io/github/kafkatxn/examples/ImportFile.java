@@ -23,7 +23,11 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Writes each line of a file to the topic "lines", exactly once. */
+/**
+ * Writes each line of a file to the topic "lines", exactly once. It keeps 1,000 lines at a time, so its memory does not
+ * grow with the file. Read {@code importRest} and {@code commit} first, which are the usual case. {@code run} recovers
+ * from a failure, and {@code Lines} reads the file.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // If a record fails, the commit fails.
 public record ImportFile(TransactionalProducer<String, String> producer, TopicPartition checkpoints) {
     static final String START = "0 0";

@@ -107,10 +107,10 @@ class ReadmeTest {
     }
 
     /** A reader pastes this block into an empty project, so it has no package, and needs no other example. */
-    @ParameterizedTest
-    @ValueSource(strings = {"sdk/docs/getting-started.md", "sdk/docs/import.md"})
-    void theFirstJavaBlockIsAWholeFile(String page, @TempDir Path project) throws IOException {
-        assertCompilesAlone(all(JAVA_BLOCK, ROOT.resolve(page)).get(0), project);
+    @Test
+    void theProgramOfGettingStartedIsAWholeFile(@TempDir Path project) throws IOException {
+        assertCompilesAlone(
+                all(JAVA_BLOCK, ROOT.resolve("sdk/docs/getting-started.md")).getFirst(), project);
     }
 
     /** The pages quote the important lines of these programs, and tell the reader to copy the file. */
