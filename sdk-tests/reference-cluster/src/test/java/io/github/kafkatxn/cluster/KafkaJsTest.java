@@ -45,7 +45,8 @@ class KafkaJsTest {
     @Test
     @WithKafka(nodes = 3)
     void clientCopiesRecordsInTransactions(ReferenceCluster kafka) throws Exception {
-        Process process = start("node", "copy.js", kafka.bootstrapServers(), Integer.toString(RECORDS));
+        // kafkajs sets a timer to a negative time, and Node.js warns of that.
+        Process process = start("node", "--no-warnings", "copy.js", kafka.bootstrapServers(), Integer.toString(RECORDS));
 
         assertThat(hasEnded(process)).as("the client has finished").isTrue();
         String printed = Files.readString(folder.resolve("output"));
