@@ -6,7 +6,7 @@ import io.github.kafkatxn.cluster.ReferenceCluster;
 import io.github.kafkatxn.cluster.fault.ApiKey;
 import io.github.kafkatxn.cluster.fault.Fault;
 import io.github.kafkatxn.cluster.fault.FaultRule;
-import io.github.kafkatxn.contract.support.WithThreeNodes;
+import io.github.kafkatxn.cluster.junit.WithKafka;
 import io.github.kafkatxn.processor.Processor;
 import io.github.kafkatxn.producer.ProducerSettings;
 import io.github.kafkatxn.producer.TransactionalProducer;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The checks of a database transform need no request or connection for each partition. */
-@WithThreeNodes
+@WithKafka // The counts are those of one broker.
 @Tag("exhaustive")
 @SuppressWarnings("NullAway.Init")
 class ManyPartitionsTest {

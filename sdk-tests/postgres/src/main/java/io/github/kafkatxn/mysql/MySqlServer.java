@@ -34,7 +34,8 @@ public final class MySqlServer implements AutoCloseable {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = socket.getLocalPort();
         }
-        url = "jdbc:" + driver + "://127.0.0.1:" + port + "/shop?user=root";
+        url = "jdbc:" + driver + "://127.0.0.1:" + port + "/shop?user=root"
+                + (driver.equals("mariadb") ? "&sslMode=disable" : ""); // This MariaDB has no certificate.
         process = run(program, folder, "--port=" + port, option);
         long start = System.nanoTime();
         while (!log(folder).contains("ready for connections")) {
