@@ -99,7 +99,8 @@ class OldestLinkageTest {
     }
 
     private static Set<String> members(Class<?> type) {
-        Set<String> members = new HashSet<>();
+        // The compiler names an interface as the owner of the methods that it has from Object.
+        Set<String> members = type.isInterface() ? members(Object.class) : new HashSet<>();
         for (Class<?> c = type; c != null; c = c.getSuperclass()) {
             Arrays.stream(c.getDeclaredFields()).forEach(field -> members.add(field.getName()));
             Arrays.stream(c.getDeclaredMethods())
