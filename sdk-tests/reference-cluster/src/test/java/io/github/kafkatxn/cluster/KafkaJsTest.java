@@ -46,7 +46,8 @@ class KafkaJsTest {
     @WithKafka(nodes = 3)
     void clientCopiesRecordsInTransactions(ReferenceCluster kafka) throws Exception {
         // kafkajs sets a timer to a negative time, and Node.js warns of that.
-        Process process = start("node", "--no-warnings", "copy.js", kafka.bootstrapServers(), Integer.toString(RECORDS));
+        Process process =
+                start("node", "--no-warnings", "copy.js", kafka.bootstrapServers(), Integer.toString(RECORDS));
 
         assertThat(hasEnded(process)).as("the client has finished").isTrue();
         String printed = Files.readString(folder.resolve("output"));
