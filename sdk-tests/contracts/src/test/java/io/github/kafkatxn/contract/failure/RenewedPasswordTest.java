@@ -336,7 +336,11 @@ class RenewedPasswordTest extends LoginFixture {
     }
 
     private TransactionPool<String, String> pool() {
-        return TransactionPool.start(producerSettings(), 2, StringSerializer::new, StringSerializer::new);
+        // With its own timeout, the pool replaces no producer for the one replica while the test renews the file.
+        ProducerSettings settings = producerSettings().toBuilder()
+                .transactionTimeout(Duration.ofSeconds(10))
+                .build();
+        return TransactionPool.start(settings, 2, StringSerializer::new, StringSerializer::new);
     }
 
     private static BatchResult send(TransactionPool<String, String> pool, String topic, String value) {
